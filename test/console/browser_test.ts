@@ -254,7 +254,7 @@ test("records are filtered, paged, found by time and tailed", async () => {
 
   await visit(page, "/topics/orders?order=oldest");
   await row("ord-10000").waitFor();
-  await page.getByLabel("Start").selectOption("time");
+  await page.getByLabel("Start").selectOption({ label: "From a time" });
   const local = new Date(Date.now() - 30 * 60_000 - new Date().getTimezoneOffset() * 60_000);
   await page.getByLabel("Local time").fill(local.toISOString().slice(0, 16));
   await button("Apply").click();
@@ -286,7 +286,7 @@ test("records are decoded and encoded with the registry, and versions are compar
   await visit(page, "/topics/shipments");
   await sees('"weightGrams":250');
   const value = '{"orderId":"ord-1","carrier":"POST","weightGrams":7}';
-  await submit("Produce", { "Value": value, "Value format": "schema" });
+  await submit("Produce", { Value: value });
   await row(value).getByRole("link").click();
   await sees("Avro, schema 2", page.getByRole("dialog"));
   await visit(page, "/schemas");

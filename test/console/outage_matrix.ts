@@ -172,6 +172,7 @@ export const OTHER_ROUTES: Readonly<Record<string, readonly string[]>> = {
       "clients.instances",
       "clients.metrics",
       "topics.retention",
+      "schemas.ofTopic",
     ],
   ],
   "sends the change that the user names, and reports the response": [

@@ -95,6 +95,7 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "transactions.list": [{}, 200],
   "transactions.abort": [{ transactionalId }, 403],
   "schemas.list": [{}, 200],
+  "schemas.ofTopic": [{ topic, part: "value" }, 200],
   "schemas.describe": [{ subject: `${topic}-value` }, 403],
   "schemas.planVersion": [
     { subject: `${topic}-value`, schemaType: "AVRO", schema: '"long"', references: [] },
@@ -423,7 +424,7 @@ test("a tail reports exactly what it skipped, and marks aborted records", async 
     Array.from({ length: 1000 }, (_, i) => ({ topic: "busy", value: `${i}` })),
   );
   const tail = await admin.call("records.tail", { topic: "busy", position });
-  assert.equal([tail.records.length, tail.skipped, tail.records[0]?.value?.text], [50, 950, "999"]);
+  assert.equal([tail.records.length, tail.unread, tail.records[0]?.value?.text], [50, 950, "999"]);
 
   await using transactional = cluster.producer({ transactionalId: "aborting" });
   const newest = async () =>

@@ -16,7 +16,13 @@ import { freePorts } from "../harness/ports.ts";
 import { type NodeProcess, startProcess } from "../harness/processes.ts";
 import { eventually } from "../harness/wait.ts";
 import { launchBrowser, openTab, signIn, violationsOf, visit } from "./browser.ts";
-import { connectAsAdmin, consoleUrlOf, PASSWORDS, securedSettings } from "./secured.ts";
+import {
+  ConsoleClient,
+  connectAsAdmin,
+  consoleUrlOf,
+  PASSWORDS,
+  securedSettings,
+} from "./secured.ts";
 
 const test = suite("tiered storage in the commands and the console");
 
@@ -99,6 +105,27 @@ test("status shows both sizes to a user with only Describe on the cluster", asyn
   await odradek("tiered verify", { user: "guest", exit: 1 });
   assert.match(await odradek("tiered status --topic other", { exit: 1 }), "does not exist");
   assert.match(await odradek("doctor"), "tiered storage: ok");
+});
+
+test("the console searches, tails and exports remote records", async () => {
+  const api = await ConsoleClient.signedIn(consoleUrlOf(node.output()), "admin", PASSWORDS.admin);
+  const topic = "orders";
+  const offsetsOf = ({ records }: { records: readonly { offset: number }[] }) =>
+    records.map(({ offset }) => offset);
+  const search = { topic, order: "oldest" } as const;
+  assert.equal(
+    offsetsOf(await api.call("records.browse", { ...search, timeMs: 1 })),
+    [0, 1, 2, 3, 4],
+  );
+  const tail = await api.call("records.tail", { topic, position: [[0, 0, 1]] });
+  const rest = await api.call("records.browse", { topic, order: "newest", spans: tail.remaining });
+  assert.equal([tail, rest].flatMap(offsetsOf), [4, 3, 2, 1]);
+  const { count, remaining } = await api.call("records.export", {
+    ...search,
+    format: "csv",
+    limit: 9,
+  });
+  assert.equal([count, remaining], [5, []]);
 });
 
 test("doctor reports that it lacks the permission to check", async () => {

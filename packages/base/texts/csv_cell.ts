@@ -15,6 +15,11 @@ export function csvCell(text: string): string {
   return `"${text.replace(FORMULA_START, "'").replaceAll('"', '""')}"`;
 }
 
+/** Whether `csvCell` would insert an apostrophe. */
+export function needsFormulaGuard(text: string): boolean {
+  return text.search(FORMULA_START) >= 0;
+}
+
 /** Removes the apostrophes of `csvCell` from a parsed cell. */
 export function withoutFormulaGuards(cell: string): string {
   return cell.replace(GUARD, "");

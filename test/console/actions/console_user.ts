@@ -73,9 +73,9 @@ class PageActions {
   }
 }
 
-export async function startConsoleUser() {
+export async function startConsoleUser(settings: readonly string[] = []) {
   await using cleanup = new AsyncDisposableStack();
-  const secured = await startSecuredNode(cleanup);
+  const secured = await startSecuredNode(cleanup, settings);
   const browser = cleanup.use(await launchBrowser(["--js-flags=--max-opt=1"]));
   const { page, problems } = await openTab(browser, secured.api.url);
   await page.goto("/topics");

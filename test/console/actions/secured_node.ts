@@ -1,6 +1,7 @@
 // One node with users, ACLs, a registry and a console, and the clients of its super user.
 
 import { type Cluster, type ProducerRecord, unwrap } from "@odradek/client";
+import type { SchemaRegistryClient } from "@odradek/serdes";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { freePorts } from "../../harness/ports.ts";
 import { type NodeProcess, startProcess } from "../../harness/processes.ts";
@@ -10,6 +11,7 @@ import {
   connectAsAdmin,
   consoleUrlOf,
   PASSWORDS,
+  registryAsAdmin,
   securedSettings,
   sendEach,
 } from "../secured.ts";
@@ -17,6 +19,7 @@ import {
 export interface SecuredNode {
   readonly node: NodeProcess;
   readonly cluster: Cluster;
+  readonly registry: SchemaRegistryClient;
   readonly api: ConsoleClient;
   /** The topic has two partitions. */
   createTopic(
@@ -48,6 +51,7 @@ export async function startSecuredNode(
   return {
     node,
     cluster,
+    registry: registryAsAdmin(port + 2),
     api: await ConsoleClient.signedIn(consoleUrlOf(node.output()), "admin", PASSWORDS.admin),
     isAudited: (text) => until(text, () => events().some((line) => line.includes(text))),
     async createTopic(name, records, cleanupPolicy = "delete") {

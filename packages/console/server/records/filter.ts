@@ -1,8 +1,11 @@
 // Record filters are data: a field, an operator and a string. The browser sends no code and no
 // regular expression, so a filter costs time linear in the size of a record.
 
+import { HttpError } from "@odradek/http";
+import { NUMBER_FORMATS } from "@odradek/operations/records/number_formats";
 import { object, oneOf, optional, type ParsedBy, text } from "../input.ts";
-import { type FieldReader, withoutUnicodeEscapes } from "./json_fields.ts";
+import { compareDecimals, compareStrings, parseDecimal } from "./decimals.ts";
+import { type FieldReader, type JsonField, withoutUnicodeEscapes } from "./json_fields.ts";
 import type { ContentView, RecordView } from "./view.ts";
 
 export const FILTER = object({
@@ -15,70 +18,116 @@ export const FILTER = object({
 
 export type ViewFilter = ParsedBy<typeof FILTER>;
 
-type Candidate = ContentView | string | null | undefined;
+type Candidate = ContentView | JsonField | null;
 
-type Matcher = (view: RecordView, readField: FieldReader) => boolean;
+export interface RecordMatcher {
+  matches(view: RecordView, readField: FieldReader): boolean;
+  /** The filters' JSON paths and header names that no record has had so far. */
+  readonly missingPaths: ReadonlySet<string>;
+}
 
-const INTEGER = /^-?\d{1,40}$/;
-const NUMBER = /^-?\d+(\.\d+)?(e[-+]?\d+)?$/i;
+/** Digits with a decimal comma or with thousands separators. */
+const LOCAL_NUMBER = /^[-+]?\d[\d.]*[,_'’\s][\d.,_'’\s]*$/;
 
-/** Without filters, every record matches. */
-export function matcherOf(filters: readonly ViewFilter[], match: "all" | "any" = "all"): Matcher {
-  const matchers = filters.map(singleMatcher);
-  const method = match === "any" && filters.length > 0 ? "some" : "every";
-  return (view, readField) => matchers[method]((matches) => matches(view, readField));
+/** Without filters, every record matches. Throws HttpError 400 for an invalid limit. */
+export function matcherOf(
+  filters: readonly ViewFilter[],
+  match: "all" | "any" = "all",
+): RecordMatcher {
+  const tests = filters.map((filter) => ({ filter, test: testOf(filter) }));
+  const named = filters.filter(({ field }) => field === "json" || field === "header");
+  const missingPaths = new Set(named.flatMap(({ path }) => path || []));
+  return {
+    missingPaths,
+    matches(view, readField) {
+      const passes = ({ filter, test }: (typeof tests)[number]): boolean => {
+        const candidates = candidatesOf(view, filter, readField);
+        if (candidates.length > 0 && named.includes(filter)) missingPaths.delete(filter.path ?? "");
+        const isNegated = filter.operator === "excludes" || filter.operator === "differs";
+        return candidates.some(test) !== isNegated;
+      };
+      // Stopping at the first result could report the path of a later filter as missing.
+      const results = tests.map(passes);
+      return match === "any" && tests.length > 0
+        ? results.includes(true)
+        : !results.includes(false);
+    },
+  };
+}
+
+/** A key such as `007` or a version such as `1.10` only looks like a number. */
+function isNumber(candidate: NonNullable<Candidate>): boolean {
+  if ("isNumber" in candidate) return candidate.isNumber;
+  return candidate.encoding === "json" || Object.hasOwn(NUMBER_FORMATS, candidate.format ?? "");
 }
 
 /** A numeric limit applies only to numbers. Any other, such as an ISO date, compares strings. */
-function compare(candidate: string, limit: string): number {
-  const sign = <T>(a: T, b: T): number => Number(a > b) - Number(a < b);
-  if (!NUMBER.test(limit)) return candidate === "null" ? Number.NaN : sign(candidate, limit);
-  const exact = (text: string) => (INTEGER.test(text) ? BigInt(text) : Number(text));
-  return NUMBER.test(candidate) ? sign(exact(candidate), exact(limit)) : Number.NaN;
+function comparisonWith(value: string): (text: string) => number {
+  const [limit, decimal] = [value.trim(), parseDecimal(value)];
+  if (limit === "" || LOCAL_NUMBER.test(limit)) {
+    const expected = "a number such as 1234.5, or a string such as 2026-01-31";
+    throw new HttpError(400, `Invalid limit "${value}" in a filter: expected ${expected}`);
+  }
+  return (text) => {
+    const number = parseDecimal(text);
+    if (decimal !== undefined) return number ? compareDecimals(number, decimal) : Number.NaN;
+    return number || text === "null" ? Number.NaN : compareStrings(text, limit);
+  };
 }
 
 /** `contains` and `excludes` ignore case. */
-function singleMatcher(filter: ViewFilter): Matcher {
-  const { operator, value } = filter;
-  const lowerCase = value.toLowerCase();
-  const textOf = (part: Candidate): string | undefined => {
-    if (typeof part === "string") return part;
-    if (part?.encoding !== "hex") return part?.text;
-    // Binary content often contains readable strings, so its digits are compared only with 0x….
-    return value.startsWith("0x") ? `0x${part.text}` : Buffer.from(part.text, "hex").toString();
+function textTestOf({ operator, value }: ViewFilter): (text: string, isNumber: boolean) => boolean {
+  if (operator === "above" || operator === "below") {
+    const compare = comparisonWith(value);
+    return (text) => (operator === "above" ? compare(text) > 0 : compare(text) < 0);
+  }
+  const [lowerCase, decimal] = [value.toLowerCase(), parseDecimal(value)];
+  if (operator === "contains" || operator === "excludes") {
+    return (text) => text.toLowerCase().includes(lowerCase);
+  }
+  return (text, isNumber) => {
+    const number = decimal && isNumber ? parseDecimal(text) : undefined;
+    return decimal && number ? compareDecimals(number, decimal) === 0 : text === value;
   };
-  const test = (candidate: string | undefined): boolean => {
-    if (candidate === undefined) return false;
-    if (operator === "equals" || operator === "differs") return candidate === value;
-    if (operator === "above") return compare(candidate, value) > 0;
-    if (operator === "below") return compare(candidate, value) < 0;
-    return candidate.toLowerCase().includes(lowerCase);
+}
+
+/** Ignores whether the operator is negated. */
+function testOf(filter: ViewFilter): (candidate: Candidate) => boolean {
+  const test = textTestOf(filter);
+  return (candidate) => {
+    if (candidate === null) return false;
+    let { text } = candidate;
+    if ("encoding" in candidate && candidate.encoding === "hex") {
+      // Binary content often contains readable strings, so its digits are compared only with 0x….
+      text = filter.value.startsWith("0x") ? `0x${text}` : Buffer.from(text, "hex").toString();
+    }
+    if (test(text, isNumber(candidate))) return true;
+    const decoded = withoutUnicodeEscapes(text);
+    return decoded !== text && test(decoded, false);
   };
-  const testBothForms = (candidate: string | undefined): boolean => {
-    if (test(candidate)) return true;
-    const decoded = candidate && withoutUnicodeEscapes(candidate);
-    return decoded !== candidate && test(decoded);
-  };
-  const isNegated = operator === "excludes" || operator === "differs";
-  return (view, readField) =>
-    candidatesOf(view, filter, readField).map(textOf).some(testBothForms) !== isNegated;
 }
 
 function candidatesOf(
   { key, value, headers }: RecordView,
   { field, path = "" }: ViewFilter,
   readField: FieldReader,
-): Candidate[] {
+): readonly Candidate[] {
   switch (field) {
     case "key":
       return [key];
     case "value":
       return [value];
     case "header":
-      return headers.filter((one) => path === "" || one.key === path).map((one) => one.value);
+      return headers
+        .filter((one) => path === "" || one.key === path || one.key === path.trim())
+        .map((one) => one.value);
     case "json":
-      return [readField(path)];
+      return readField(path);
     case "any":
-      return [key, value, ...headers.flatMap((one) => [one.key, one.value])];
+      return [
+        key,
+        value,
+        ...headers.flatMap((one) => [{ text: one.key, isNumber: false }, one.value]),
+      ];
   }
 }

@@ -6,23 +6,43 @@ const { rawJSON, isRawJSON } = JSON as unknown as {
   isRawJSON(value: unknown): boolean;
 };
 
-/** Returns a string as it is, any other field as JSON, and undefined for a missing one. */
-export type FieldReader = (path: string) => string | undefined;
+export interface JsonField {
+  /** A string as it is, and any other value as JSON. */
+  readonly text: string;
+  readonly isNumber: boolean;
+}
 
-/** Parses `json` at most once. A path is such as `items.0.sku` or `$.items[0].sku`. */
+/** Returns all fields at a path. There can be several if it leads through an array. */
+export type FieldReader = (path: string) => readonly JsonField[];
+
+/**
+ * Parses `json` at most once. A path is such as `items.0.sku` or `$.items[0].sku`. `items.sku` and
+ * `items[*].sku` select the field of every element.
+ */
 export function fieldReader(json: string | undefined): FieldReader {
   let parsed: { readonly root: unknown } | undefined;
   return (path) => {
     parsed ??= { root: parse(json?.trimStart() ?? "") };
-    const dotted = path.replace(/\[(\d+)\]/g, ".$1").replace(/^\$?\./, "");
-    const found = fieldAt(parsed.root, dotted === "" ? [] : dotted.split("."));
-    return typeof found === "string" ? found : JSON.stringify(found);
+    const dotted = path
+      .trim()
+      .replace(/\[(\d+|\*)?\]/g, (_, index = "*") => `.${index}`)
+      .replace(/^\$?\./, "");
+    return fieldsAt(parsed.root, dotted === "" ? [] : dotted.split(".")).map((found) => ({
+      text: typeof found === "string" ? found : JSON.stringify(found),
+      isNumber: typeof found === "number" || isRawJSON(found),
+    }));
   };
+}
+
+/** The fields at one path, as the text of one cell. */
+export function cellText(fields: readonly JsonField[]): string | null {
+  return fields.length === 0 ? null : fields.map(({ text }) => text).join(", ");
 }
 
 /** The payload of the envelope that Kafka Connect's JsonConverter writes. */
 export function envelopePayload(json: string): string | undefined {
-  return /^\s*\{\s*"schema"\s*:\s*(\{|null)/.test(json) ? fieldReader(json)("payload") : undefined;
+  const isEnvelope = /^\s*\{\s*"schema"\s*:\s*(\{|null)/.test(json);
+  return isEnvelope ? fieldReader(json)("payload")[0]?.text : undefined;
 }
 
 /** Decodes the escapes of visible non-ASCII characters in JSON, as Python writes them. */
@@ -46,14 +66,16 @@ function parse(json: string): unknown {
 }
 
 /** A name can itself contain dots, as the branch of an Avro union does. */
-function fieldAt(value: unknown, steps: readonly string[]): unknown {
-  if (steps.length === 0) return value;
-  if (typeof value !== "object" || value === null || isRawJSON(value)) return undefined;
+function fieldsAt(value: unknown, steps: readonly string[]): unknown[] {
+  if (steps.length === 0) return value === undefined ? [] : [value];
+  if (typeof value !== "object" || value === null || isRawJSON(value)) return [];
   for (let count = 1; count <= steps.length; count++) {
     const name = steps.slice(0, count).join(".");
     if (!Object.hasOwn(value, name)) continue;
-    const found = fieldAt(Reflect.get(value, name), steps.slice(count));
-    if (found !== undefined) return found;
+    const found = fieldsAt(Reflect.get(value, name), steps.slice(count));
+    if (found.length > 0) return found;
   }
-  return undefined;
+  if (steps[0] === "*") return Object.values(value).flatMap((one) => fieldsAt(one, steps.slice(1)));
+  if (!Array.isArray(value)) return [];
+  return value.flatMap((one) => (Array.isArray(one) ? [] : fieldsAt(one, steps)));
 }

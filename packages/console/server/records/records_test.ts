@@ -5,10 +5,12 @@ import { HttpError } from "@odradek/http";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { compareDecimals, type Decimal, parseDecimal } from "./decimals.ts";
+import { csvHeader, csvLine } from "./export.ts";
 import { matcherOf, type ViewFilter } from "./filter.ts";
 import { CONTENT_FORMATS, decodeAs, encodeAs } from "./formats.ts";
 import { INTERNAL_DECODERS } from "./internal_topics.ts";
-import { fieldReader, withoutUnicodeEscapes } from "./json_fields.ts";
+import { cellText, fieldReader, withoutUnicodeEscapes } from "./json_fields.ts";
 import { recordView } from "./view.ts";
 
 const test = suite("the console's records");
@@ -63,14 +65,14 @@ test("a malformed record of an internal topic gets a note", async () => {
 
 test("paths reach arrays and dotted names, and keep the digits of numbers", () => {
   const read = fieldReader('{"a":[{"n":12345678901234567890}],"x.y":{"z":null},"x":1}');
-  assert.equal(["$.a[0].n", "a.0", "x.y.z", "x.rawJSON", "constructor"].map(read), [
+  assert.equal(["$.a[0].n", "a.0", "x.y.z", "x.rawJSON", "constructor"].map(read).map(cellText), [
     "12345678901234567890",
     '{"n":12345678901234567890}',
     "null",
-    undefined,
-    undefined,
+    null,
+    null,
   ]);
-  assert.is(fieldReader(`${"[".repeat(50_000)}${"]".repeat(50_000)}`)("0"), undefined);
+  assert.equal(fieldReader(`${"[".repeat(50_000)}${"]".repeat(50_000)}`)("0"), []);
 });
 
 test("filters compare numbers exactly, and combine with all or any", async () => {
@@ -81,7 +83,7 @@ test("filters compare numbers exactly, and combine with all or any", async () =>
       const [path, operator, value] = text.split(" ");
       return { field: "json", path, operator, value } as ViewFilter;
     });
-    return matcherOf(filters, match)(view, fieldReader(json));
+    return matcherOf(filters, match).matches(view, fieldReader(json));
   };
   const yes = ["id above 9007199254740992", "n below 10.5", "day above 2026-01-31", "n differs 8"];
   const no = ["n above 9", "day above 1", "missing below 1", "none above 2026-01", "n differs 9"];
@@ -97,8 +99,76 @@ test("a filter finds characters that JSON has as escapes", () => {
   assert.is(withoutUnicodeEscapes(text), `["Zürich 😀", ${text.split(", ")[1]}`);
   const view = { key: null, value: { encoding: "text", text }, headers: [] } as never;
   for (const value of ["ZÜRICH", "Z\\u00fc"]) {
-    assert.ok(matcherOf([{ field: "any", operator: "contains", value }])(view, () => undefined));
+    assert.ok(matcherOf([{ field: "any", operator: "contains", value }]).matches(view, () => []));
   }
+});
+
+async function search(json: string, filter: string) {
+  const [path, operator, value] = filter.split("|");
+  const view = await recordView(recordOf(Buffer.from(json)), "committed", { decode: undefined });
+  const { matches, missingPaths } = matcherOf([
+    { field: "json", path, operator, value } as ViewFilter,
+  ]);
+  return { isMatch: matches(view, fieldReader(json)), missing: [...missingPaths] };
+}
+
+test("numbers equal in any notation, and paths lead through arrays", async () => {
+  const json = '{"total":20.0,"v":"1.10","note":"","items":[{"sku":"a"},{"sku":"b"}]}';
+  for (const [filter, isMatch] of [
+    ["total|equals|20", true],
+    ["total|equals|2e1 ", true],
+    ["total|differs|20", false],
+    ["total|equals|20.000000000000000001", false],
+    ["v|equals|1.1", false],
+    ["note|equals|", true],
+    ["total|equals|", false],
+    ["total|above| 10", true],
+    ["total|above| 30", false],
+    ["total|above|$10", false],
+    ["items.sku|equals|b", true],
+    ["$.items[*].sku|equals|b", true],
+    ["items[0].sku|equals|b", false],
+    ["items.sku|differs|b", false],
+    ["total |equals|20", true],
+  ] as const) {
+    assert.equal(await search(json, filter), { isMatch, missing: [] }, filter);
+  }
+  assert.equal((await search(json, "totl|equals|20")).missing, ["totl"]);
+  for (const limit of ["10,5", "1,000.5", "1 000", " "]) {
+    const failure = await search(json, `total|above|${limit}`).then(String, String);
+    assert.match(failure, `Invalid limit "${limit}"`);
+  }
+});
+
+test("decimals compare like the numbers that they spell", async () => {
+  const number = fc.oneof(
+    fc.double({ noNaN: true, noDefaultInfinity: true }),
+    fc.integer({ min: -20, max: 20 }),
+  );
+  const property = fc.property(number, number, (a, b) => {
+    const [one, other] = [`${a}`, b.toExponential()].map(parseDecimal) as [Decimal, Decimal];
+    return Math.sign(compareDecimals(one, other)) === Number(a > b) - Number(a < b);
+  });
+  await fc.assert(property, SEEDED);
+});
+
+test("CSV keeps JSON valid and equal, and no cell of it starts a formula", async () => {
+  const text = fc.string({ unit: fc.constantFrom(...`;=-@'" \t\n\\a`) });
+  const value = fc.array(fc.oneof(text, fc.integer(), fc.array(fc.integer())));
+  const property = fc.asyncProperty(value, fc.constantFrom("", " ", "\t"), async (json, indent) => {
+    const record = recordOf(Buffer.from(JSON.stringify(json, null, indent)));
+    const line = csvLine("t", await recordView(record, "committed", { decode: undefined }));
+    const cell = line.slice(line.indexOf(',,"') + 3, -'","[]"\r\n'.length);
+    assert.equal(JSON.parse(cell.replaceAll('""', '"')), json);
+    assert.not.match(cell, /(^|[;\t\r\n])[ "]*[=+@-]/);
+  });
+  await fc.assert(property, SEEDED);
+});
+
+test("CSV has the chosen columns, with numbers as numbers", async () => {
+  const view = await recordView(recordOf(Buffer.from("v")), "committed", { decode: undefined });
+  assert.ok(csvHeader(["total", "=x"]).endsWith(`,headers,"total","'=x"\r\n`));
+  assert.ok(csvLine("t", { ...view, fields: ["-5", "-5+1", null] }).endsWith(`,-5,"'-5+1",\r\n`));
 });
 
 test.run();

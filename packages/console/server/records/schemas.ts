@@ -2,10 +2,11 @@
 // ACLs. The codecs are large, and are loaded only if the registry is enabled and used.
 
 import { reason } from "@odradek/base";
-import { type ConsumerRecord, SchemaMismatch } from "@odradek/client";
+import type { ConsumerRecord } from "@odradek/client";
 import { type AppContext, HttpError } from "@odradek/http";
 import type { Principal } from "@odradek/network";
 import type { SchemaRegistryClient } from "@odradek/serdes";
+import type { JsonContent } from "./encoding.ts";
 import type { ContentDecoder } from "./view.ts";
 
 type Serdes = typeof import("@odradek/serdes");
@@ -46,27 +47,32 @@ export class SchemaAccess {
       }
       if (error instanceof serdes.SchemaRegistryError)
         throw new HttpError(error.status, error.message);
-      if (error instanceof SchemaMismatch || error instanceof serdes.InvalidSchema)
+      if (error instanceof serdes.InvalidRecord || error instanceof serdes.InvalidSchema)
         throw new HttpError(422, error.message);
       throw error;
     }
   }
 
-  /** Encodes JSON with the latest Avro or Protobuf schema of a subject. */
-  encode(subject: string, json: string): Promise<Uint8Array> {
-    return this.use(async (registry, { recordEncoder }) => {
-      const version = await registry.version(subject);
-      // Validating against a JSON Schema would run a user's patterns as code in the node.
-      if (version.schemaType === "JSON") {
-        throw new HttpError(422, "Use odradek produce to encode a value with a JSON Schema");
-      }
-      return (await recordEncoder(registry, version)).encode(json);
+  /** The subject of a topic's keys or values, if it exists. Throws if that is unknown. */
+  async subjectOf(topic: string, part: JsonContent["part"]): Promise<string | undefined> {
+    if (!this.isEnabled) return undefined;
+    const subject = `${topic}-${part}`;
+    // Unlike reading a version, listing needs no permission beyond those of a producer.
+    const listed = await this.use((registry) => registry.subjects({ prefix: subject }));
+    return listed.includes(subject) ? subject : undefined;
+  }
+
+  /** Encodes JSON with the latest schema of a subject. */
+  encode(subject: string, content: JsonContent): Promise<Uint8Array> {
+    return this.use(async (registry) => {
+      const { encodeContent } = await import("./encoding.ts");
+      return await encodeContent(registry, await registry.version(subject), content);
     });
   }
 
   /** Encodes JSON with the schema, and the Protobuf message type, of an existing record. */
-  encodeLike(record: ConsumerRecord, part: "key" | "value", json: string): Promise<Uint8Array> {
-    return this.use(async (registry, { recordEncoder }) => {
+  encodeLike(record: ConsumerRecord, { part, json }: JsonContent): Promise<Uint8Array> {
+    return this.use(async (registry) => {
       const { topic, headers, [part]: bytes } = record;
       const { decoder } = await this.#connect();
       const decoded =
@@ -78,9 +84,9 @@ export class SchemaAccess {
         );
       }
       const { id } = decoded.schemaId;
-      if (decoded.schemaType === "JSON") return withSchemaId(id, json);
       const schema = { ...(await registry.schema({ id })), id };
-      return (await recordEncoder(registry, schema, { message: decoded.recordName })).encode(json);
+      const { encodeContent } = await import("./encoding.ts");
+      return await encodeContent(registry, schema, { part, json, message: decoded.recordName });
     });
   }
 
@@ -88,13 +94,21 @@ export class SchemaAccess {
   decoder(): ContentDecoder | undefined {
     if (!this.isEnabled) return undefined;
     let failures = 0;
+    const subjects: Partial<Record<JsonContent["part"], Promise<string | undefined>>> = {};
     return async (record, part) => {
       const { topic, headers, [part]: bytes } = record;
       if (bytes === null || failures >= FAILURES_PER_CALL_MAX) return undefined;
       const { decoder } = await this.#connect();
       try {
         const decoded = await decoder.decode(bytes, { topic, isKey: part === "key", headers });
-        if (decoded === undefined) return undefined;
+        if (decoded === undefined) {
+          // Records without a schema stay readable while the registry is unavailable.
+          const subject = await (subjects[part] ??= this.subjectOf(topic, part).catch(
+            () => undefined,
+          ));
+          const note = `not decoded: it has no schema id, although subject ${subject} exists`;
+          return subject === undefined ? undefined : { note };
+        }
         const { json, schemaType, schemaId } = decoded;
         const id = "id" in schemaId ? schemaId.id : schemaId.guid;
         return { json, note: `${FORMATS[schemaType]}, schema ${id}` };
@@ -117,16 +131,4 @@ export class SchemaAccess {
       return { serdes, registry, decoder: serdes.recordDecoder(registry) };
     }));
   }
-}
-
-/** Checks only the syntax, for the reason given in `encode`. The dialog states that. */
-function withSchemaId(id: number, json: string): Uint8Array {
-  try {
-    JSON.parse(json);
-  } catch (error) {
-    throw new HttpError(422, `Invalid JSON: ${reason(error)}`);
-  }
-  const prefix = Buffer.alloc(5);
-  prefix.writeInt32BE(id, 1);
-  return Buffer.concat([prefix, Buffer.from(json)]);
 }

@@ -40,7 +40,7 @@ export interface RecordView {
   } | null;
 }
 
-/** Returns undefined for bytes without a schema id, and no `json` if decoding has failed. */
+/** Returns undefined for bytes that need no schema, and no `json` if decoding has failed. */
 export type ContentDecoder = (
   record: ConsumerRecord,
   part: "key" | "value",

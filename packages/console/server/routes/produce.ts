@@ -23,9 +23,16 @@ import { digestOf, RECORD_ADDRESS, readRecord } from "./records.ts";
 import { rejectStateTopic, topicNamed } from "./topics.ts";
 
 const CONTENT = nullable(text(1 << 20));
-/** `original` encodes JSON with the schema of the original record. */
+/**
+ * `original` encodes JSON with the schema of the original record. Without a format, the content is
+ * encoded with the topic's subject if there is one, and is text otherwise.
+ */
 const FORMAT = optional(oneOf([...CONTENT_FORMATS, "original"]));
-const HEADER = { key: text(1000, 1), value: text(10_000) };
+const HEADER = {
+  key: text(1000),
+  value: nullable(text(10_000)),
+  format: optional(oneOf(CONTENT_FORMATS)),
+};
 const TARGET = {
   ...CONFIRMATION,
   topic: name,
@@ -35,6 +42,9 @@ const TARGET = {
   /** A subject overrides the format: the content is JSON, and is encoded with its latest schema. */
   keySubject: optional(name),
   valueSubject: optional(name),
+  /** The message type, if the subject has a Protobuf schema. Default: the first. */
+  keyMessage: optional(name),
+  valueMessage: optional(name),
 };
 /** An omitted key, value or header list is copied. */
 const COPY = object({
@@ -54,40 +64,53 @@ const COPY = object({
 type Draft = Omit<ParsedBy<typeof COPY>, "source"> & { readonly original?: ConsumerRecord };
 type Part = "key" | "value";
 
+interface EncodedPart {
+  readonly bytes: Uint8Array | null;
+  /** Whether the bytes are newly encoded with a schema, whose id is their prefix. */
+  readonly hasNewSchemaId?: boolean;
+}
+
 async function encode(
   draft: Draft,
   part: Part,
   { session: { schemas } }: RouteContext,
-): Promise<Uint8Array | null> {
-  const { original, [part]: content } = draft;
-  if (content === undefined) return original?.[part] ?? null;
-  if (content === null) return null;
-  const [subject, format = "text"] = [draft[`${part}Subject`], draft[`${part}Format`]];
-  if (subject !== undefined) return await schemas.encode(subject, content);
-  if (content.includes("\ufffd") && format === "text" && !isUtf8(original?.[part] ?? Buffer.of())) {
+): Promise<EncodedPart> {
+  const { original, [part]: json, [`${part}Format` as const]: chosen } = draft;
+  if (json === undefined) return { bytes: original?.[part] ?? null };
+  if (json === null) return { bytes: null };
+  const subject =
+    draft[`${part}Subject`] ?? (chosen ? undefined : await schemas.subjectOf(draft.topic, part));
+  const content = { part, json, message: draft[`${part}Message`] };
+  if (subject !== undefined) {
+    return { bytes: await schemas.encode(subject, content), hasNewSchemaId: true };
+  }
+  const format = chosen ?? "text";
+  if (json.includes("\ufffd") && format === "text" && !isUtf8(original?.[part] ?? Buffer.of())) {
     const remedy = "choose the Hex deserializer, and edit that";
     throw new HttpError(
       422,
       `The ${part} is not UTF-8, so a text edit would lose bytes: ${remedy}`,
     );
   }
-  if (format !== "original") return encodeAs(format, content, part);
-  if (original !== undefined) return await schemas.encodeLike(original, part, content);
-  throw new HttpError(400, `Invalid ${part}Format: a new record has no original`);
+  if (format !== "original") return { bytes: encodeAs(format, json, part) };
+  if (!original) throw new HttpError(400, `Invalid ${part}Format: a new record has no original`);
+  return { bytes: await schemas.encodeLike(original, content), hasNewSchemaId: true };
 }
 
-function headersOf(draft: Draft) {
+function headersOf(draft: Draft, parts: Readonly<Record<Part, EncodedPart>>) {
   const originals = draft.original?.headers ?? [];
   // A schema id in a header would override that of the newly encoded content.
-  const outdated = (["key", "value"] as const).flatMap((part) =>
-    draft[part] !== undefined && (draft[`${part}Subject`] || draft[`${part}Format`] === "original")
-      ? `__${part}_schema_id`
-      : [],
+  const outdated = Object.entries(parts).flatMap(([part, { hasNewSchemaId }]) =>
+    hasNewSchemaId ? `__${part}_schema_id` : [],
   );
   return (draft.headers ?? [...originals.keys()]).flatMap((one) => {
-    const header = typeof one === "number" ? originals[one] : one;
+    if (typeof one !== "number") {
+      const { key, value, format = "text" } = one;
+      return { key, value: value === null ? null : encodeAs(format, value, `header ${key}`) };
+    }
+    const header = originals[one];
     if (header === undefined) throw new HttpError(400, `The original has no header ${one}`);
-    return typeof one === "number" && outdated.includes(header.key) ? [] : [header];
+    return outdated.includes(header.key) ? [] : header;
   });
 }
 
@@ -99,10 +122,11 @@ async function send(draft: Draft, context: RouteContext) {
   const partition = draft.partition ?? (keepsPartition ? original.partition : undefined);
   checkPartition(await topicNamed(context, topic), partition);
   const [key, value] = [await encode(draft, "key", context), await encode(draft, "value", context)];
-  const kind = value === null ? "tombstone" : original ? "copy" : "new";
+  const kind = value.bytes === null ? "tombstone" : original ? "copy" : "new";
   // Released callers of `records.produce` send no confirmation, so only its dialog requires one.
   if (original) await checkChange(context.cluster, { writeRecord: { topic, kind } }, isConfirmed);
-  const record = { topic, key, value, headers: headersOf(draft) };
+  const headers = headersOf(draft, { key, value });
+  const record = { topic, key: key.bytes, value: value.bytes, headers };
   context.signal.throwIfAborted();
   await using producer = context.cluster.producer({ deliveryTimeoutMs: 15_000 });
   return await producer.send({ ...record, ...(partition !== undefined && { partition }) });

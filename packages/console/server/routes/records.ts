@@ -24,12 +24,13 @@ import {
   type ParsedBy,
   text,
 } from "../input.ts";
-import { CSV_HEADER, csvLine, jsonLine } from "../records/export.ts";
+import { csvHeader, csvLine, jsonLine } from "../records/export.ts";
 import { FILTER, matcherOf, type ViewFilter } from "../records/filter.ts";
 import { CONTENT_FORMATS } from "../records/formats.ts";
 import { INTERNAL_DECODERS } from "../records/internal_topics.ts";
-import { fieldReader } from "../records/json_fields.ts";
+import { cellText, fieldReader } from "../records/json_fields.ts";
 import { recordView, truncated } from "../records/view.ts";
+import { settledStates } from "../records/settled_states.ts";
 import { type NeededAcl, type RouteContext, route } from "../route.ts";
 import { topicNamed } from "./topics.ts";
 
@@ -66,8 +67,9 @@ const SCOPE = {
 const SEARCH = {
   ...SCOPE,
   order: oneOf(["newest", "oldest"]),
-  /** Where to start, inclusive. Ignored with `spans`. */
+  /** The earliest timestamp for "oldest", and the latest for "newest". */
   timeMs: optional(integer()),
+  /** Where to start, inclusive. Ignored with `spans`. */
   offset: optional(integer()),
   /** The `remaining` of the previous page. */
   spans: SPANS,
@@ -86,14 +88,14 @@ function sizeOf(spans: readonly PartitionSpan[]): number {
 
 /** Partitions without a leader are left out, so that the others can still be read. */
 async function boundsOf({ topic, partition }: ScopeInput, context: RouteContext) {
-  const all = (await topicNamed(context, topic)).partitions;
+  const { topicId, partitions: all } = await topicNamed(context, topic);
   const chosen = all.filter((one) => partition === undefined || one.partition === partition);
   if (chosen.length === 0)
     throw new HttpError(404, `Topic "${topic}" has no partition ${partition}`);
   const partitions = chosen.flatMap((one) => (one.leader === undefined ? [] : one.partition));
   const bounds = await readBounds(context.cluster, { topic, partitions });
   const offline = chosen.flatMap((one) => (one.leader === undefined ? one.partition : []));
-  return { bounds, offline };
+  return { topicId, bounds, offline };
 }
 
 async function spansOf(
@@ -117,31 +119,36 @@ function filtersOf({ filter, filters = [] }: ScopeInput): readonly ViewFilter[] 
   return filter === undefined ? filters : [filter, ...filters];
 }
 
+/** Timestamps can be out of order, so the offset of a time does not exclude all other records. */
+function isInTime({ timestamp }: ConsumerRecord, { order, timeMs }: Partial<SearchInput>): boolean {
+  return timeMs === undefined || (order === "newest" ? timestamp <= timeMs : timestamp >= timeMs);
+}
+
 /** The parts of a `browse` request that decode and filter. */
 function selection(input: ScopeInput, context: RouteContext, lengthMax: number) {
   const { session, signal } = context;
   const { topic, keyFormat, valueFormat } = input;
   const decode = INTERNAL_DECODERS.get(topic) ?? session.schemas.decoder();
-  const matches = matcherOf(filtersOf(input), input.match);
+  const { matches, missingPaths } = matcherOf(filtersOf(input), input.match);
   const select = async (record: ConsumerRecord, state: RecordState) => {
+    if (!isInTime(record, input)) return undefined;
     const view = await recordView(record, state, { decode, keyFormat, valueFormat });
     const readField = fieldReader(view.value?.text);
     if (!matches(view, readField)) return undefined;
-    // Whole records need no fields, each of which could be as large as the value.
-    const paths = lengthMax < Infinity ? input.fields : undefined;
-    const fields = paths?.map((path) => readField(path) ?? null);
+    const fields = input.fields?.map((path) => cellText(readField(path)));
     return truncated(fields ? { ...view, fields } : view, lengthMax);
   };
-  return { topic, select, signal };
+  return { topic, select, signal, missingPaths };
 }
 
 type SearchExtent = typeof PAGE & { readonly whenSpent?: "wait" | "return" };
 
 async function search(input: SearchInput, context: RouteContext, extent: SearchExtent) {
+  const { missingPaths, ...selected } = selection(input, context, extent.lengthMax);
   const { bounds, offline } = await boundsOf(input, context);
   const spans = await spansOf(input, bounds, context);
   const page = await browse(context.cluster, {
-    ...selection(input, context, extent.lengthMax),
+    ...selected,
     bounds,
     spans,
     order: input.order,
@@ -153,7 +160,8 @@ async function search(input: SearchInput, context: RouteContext, extent: SearchE
   const remaining = [...page.remaining, ...spans.filter(([one]) => offline.includes(one))];
   const unread = sizeOf(remaining);
   const progress = { read: sizeOf(spans) - unread, unread, offline: offline.length };
-  return { records: page.items, remaining, behind: page.behind, ...progress };
+  const { items: records, behind } = page;
+  return { records, remaining, behind, missingPaths: [...missingPaths], ...progress };
 }
 
 /** A filter's value may be the content of a record. */
@@ -178,15 +186,27 @@ const exportRecords = route({
   concurrencyMax: 2,
   needs: needsRead,
   async run(input, context) {
-    const limit = Math.min(input.limit, EXPORT.limit);
-    const { records, remaining, offline } = await search(input, context, { ...EXPORT, limit });
-    if (offline > 0) {
-      throw new HttpError(503, "A partition has no leader, so the export would be incomplete");
-    }
     const isCsv = input.format === "csv";
-    const header = isCsv && input.spans === undefined ? CSV_HEADER : "";
+    const fields = isCsv ? input.fields : undefined;
+    // Each field can be as large as the value.
+    const budget = { ...EXPORT.budget, bytes: EXPORT.budget.bytes / (1 + (fields?.length ?? 0)) };
+    const extent = { ...EXPORT, budget, limit: Math.min(input.limit, EXPORT.limit) };
+    const { records, remaining, offline } = await search({ ...input, fields }, context, extent);
+    if (offline > 0) {
+      const problem = "A partition has no leader, so the export would be incomplete";
+      throw new HttpError(503, `${problem}: export each other partition, or wait for a leader`);
+    }
+    const header = isCsv && input.spans === undefined ? csvHeader(fields) : "";
     const lines = records.map((record) => (isCsv ? csvLine : jsonLine)(input.topic, record));
-    return { text: header + lines.join(""), count: records.length, remaining };
+    const cut = records.filter(({ key, value, headers }) =>
+      [key, value, ...headers.map((one) => one.value)].some((one) => one?.isTruncated),
+    );
+    return {
+      text: header + lines.join(""),
+      count: records.length,
+      truncated: cut.length,
+      remaining,
+    };
   },
   exported: (input, output) => {
     const { format, partition } = input;
@@ -195,12 +215,21 @@ const exportRecords = route({
 });
 
 const tailRecords = route({
-  input: object({ ...SCOPE, position: SPANS }),
+  input: object({
+    ...SCOPE,
+    /** These two are from the previous response. */
+    position: SPANS,
+    topicId: optional(text(100)),
+    /** The records that the page shows as uncommitted. */
+    unstable: optional(list(object({ partition: int32, offset: integer() }), 1000)),
+  }),
   shown: (input) => auditedScope(input),
   needs: needsRead,
   async run(input, context) {
-    const { bounds, offline } = await boundsOf(input, context);
-    const position = new Map(input.position?.map((span) => [span[0], span]));
+    const { topic, unstable = [] } = input;
+    const { topicId, bounds, offline } = await boundsOf(input, context);
+    const isRecreated = (input.topicId ?? topicId) !== topicId;
+    const position = new Map(isRecreated ? [] : input.position?.map((span) => [span[0], span]));
     const spans = bounds.map(({ partition, start, end }): PartitionSpan => {
       return [partition, position.get(partition)?.[2] ?? start, end];
     });
@@ -215,10 +244,16 @@ const tailRecords = route({
     });
     // A partition that is offline keeps its position.
     for (const span of spans) position.set(span[0], span);
-    const skipped = input.position === undefined ? 0 : sizeOf(remaining);
+    const left = input.position === undefined ? [] : remaining;
+    const request = { topic, bounds, budget: TAIL_BUDGET, signal: context.signal };
     return {
       records: items,
-      skipped,
+      /** The new offsets that this call has not read. `records.browse` can continue with them. */
+      remaining: left,
+      unread: sizeOf(left),
+      read: sizeOf(spans) - sizeOf(remaining),
+      settled: await settledStates(context.cluster, isRecreated ? [] : unstable, request),
+      topicId,
       behind,
       offline: offline.length,
       position: [...position.values()],

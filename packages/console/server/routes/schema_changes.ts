@@ -3,11 +3,12 @@
 import { HttpError } from "@odradek/http";
 import { permissionObstacles } from "@odradek/operations/assessment/permissions";
 import { assessCompatibility, assessNewVersion } from "@odradek/operations/assessment/schemas";
+import type { RegistrySchema } from "@odradek/serdes";
 import { integer, list, name, object, oneOf, optional, type ParsedBy, text } from "../input.ts";
 import type { PreparedTask } from "../plans.ts";
 import { commandLine, type RouteContext, route } from "../route.ts";
 import { previewOf } from "./operations.ts";
-import { nullIfStatus, topicOfSubject } from "./schemas.ts";
+import { comparedText, nullIfStatus, topicOfSubject } from "./schemas.ts";
 
 const FILES = { AVRO: "schema.avsc", PROTOBUF: "schema.proto", JSON: "schema.json" };
 const REASONS_MAX = 10;
@@ -46,11 +47,16 @@ function checkVersion({ subject, ...schema }: ParsedBy<typeof VERSION>, context:
         `The schema is not ${level} compatible. ${messages.slice(0, REASONS_MAX).join(". ")}`,
       );
     }
+    // The registry stores a schema as its parser prints it, whatever the layout of the input.
+    const printed = async (one: RegistrySchema): Promise<string> => {
+      const { parsed } = await registry.load(one);
+      return comparedText({ ...one, schema: indentSchema({ ...one, schema: parsed.text }) });
+    };
     return {
       steps: [latest ? `Add a version to ${subject}` : `Create subject ${subject}`],
       warnings: latest ? assessNewVersion(level) : [],
       obstacles,
-      difference: latest && { before: indentSchema(latest), after: indentSchema(schema) },
+      difference: latest && { before: await printed(latest), after: await printed(schema) },
     };
   });
 }

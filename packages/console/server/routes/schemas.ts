@@ -1,7 +1,8 @@
 // Lists the subjects of this node's schema registry, and shows their versions.
 
 import { readAccess } from "@odradek/operations/snapshot/access";
-import { int32, name, object, optional } from "../input.ts";
+import type { RegistrySchema } from "@odradek/serdes";
+import { int32, name, object, oneOf, optional } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
 import { route } from "../route.ts";
 
@@ -18,6 +19,12 @@ const unlessDenied = nullIfStatus(403);
 /** The topic whose ACLs apply to a subject. */
 export function topicOfSubject(subject: string): string {
   return subject.replace(/(?<=.)-(key|value)$/, "");
+}
+
+/** The text by which two versions are compared. `schema` is already indented. */
+export function comparedText({ schemaType, schema, references }: RegistrySchema): string {
+  const lines = references.map((one) => `Reference: ${one.name}=${one.subject}:${one.version}`);
+  return [`Format: ${schemaType}`, ...lines, "", schema.trimEnd()].join("\n");
 }
 
 const listSubjects = route({
@@ -56,13 +63,35 @@ const describeSubject = route({
         const found = await registry.version(subject, wanted);
         return { ...found, schema: indentSchema(found) };
       };
+      const shown = await read(version);
+      const before = against === undefined ? undefined : comparedText(await read(against));
       return {
         versions: await registry.versions(subject),
         compatibility: await registry.compatibility(subject).catch(unlessDenied),
-        shown: await read(version),
-        against: against === undefined ? null : await read(against),
+        shown,
+        difference: before === undefined ? null : { against, before, after: comparedText(shown) },
       };
     }),
 });
 
-export const SCHEMA_ROUTES = { "schemas.list": listSubjects, "schemas.describe": describeSubject };
+/** The latest schema with which a topic's keys or values are encoded. */
+const describeEncoding = route({
+  input: object({ topic: name, part: oneOf(["key", "value"]) }),
+  needs: ({ topic }) => [["Read", "topic", topic]],
+  async run({ topic, part }, { session: { schemas } }) {
+    const subject = await schemas.subjectOf(topic, part);
+    if (subject === undefined) return { schema: null };
+    return await schemas.use(async (registry) => {
+      const latest = await registry.version(subject);
+      const { schemaType } = latest;
+      const loaded = schemaType === "PROTOBUF" ? await registry.load(latest) : undefined;
+      return { schema: { subject, schemaType, messages: loaded?.parsed.recordNames ?? [] } };
+    });
+  },
+});
+
+export const SCHEMA_ROUTES = {
+  "schemas.list": listSubjects,
+  "schemas.describe": describeSubject,
+  "schemas.ofTopic": describeEncoding,
+};

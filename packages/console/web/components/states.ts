@@ -32,9 +32,9 @@ export function errorNotice(error: ApiError): VNode {
   return notice("error", p("", error.message), grantsOf(error));
 }
 
-export function errorState(error: ApiError): VNode {
+export function errorState(error: ApiError, onRetry = refreshAll): VNode {
   const { status, message } = error;
-  const retry = textButton("Retry", refreshAll);
+  const retry = textButton("Retry", onRetry);
   let content = emptyState("error", "Could not load this view", message, retry);
   if (status === 403) {
     content = emptyState("lock", "Permission denied", message, grantsOf(error), retry);

@@ -5,6 +5,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { diffLines } from "./diff.ts";
 import { bytes, duration } from "./format.ts";
+import { headerLine, parseHeaderLine } from "./header_lines.ts";
 import { indentJson, jsonTokens } from "./json.ts";
 import { withoutUnit, withUnit } from "./units.ts";
 
@@ -64,6 +65,23 @@ test("units convert exactly in both directions, and an unknown one is rejected",
     assert.is(withoutUnit(key, withUnit(key, `${n * unit}`)), `${n * unit}`),
   );
   await fc.assert(property, { seed: 1 });
+});
+
+test("every header has one line, which parses back to it", async () => {
+  const text = fc.string({ unit: fc.constantFrom(...'"\\= \n\r\u2028a0', "0x", "(null)") });
+  const header = fc.oneof(
+    fc.record({ key: text, value: fc.option(text) }),
+    fc.record({ key: text, value: fc.constant("00fe"), format: fc.constant("hex" as const) }),
+  );
+  const property = fc.property(header, (one) => {
+    assert.not.match(headerLine(one), /[\r\n]/);
+    assert.equal(parseHeaderLine(headerLine(one)), { ...one });
+  });
+  await fc.assert(property, { seed: 1, numRuns: 2000 });
+  assert.equal(parseHeaderLine(' a = {"b":"c"} '), { key: "a", value: '{"b":"c"}' });
+  for (const line of ["a", "=b", "a=0x1", 'a="\\q"']) {
+    assert.throws(() => parseHeaderLine(line), /Invalid header/, line);
+  }
 });
 
 test.run();

@@ -14,7 +14,8 @@ addEventListener("click", (event) => {
   if (!link?.getAttribute("href")?.startsWith("/") || isModified) return;
   event.preventDefault();
   const { pathname, search } = withoutBasePath(link.href);
-  navigate(pathname + search);
+  // Such a link opens a part of the page, which is no step for the Back button.
+  (link.hasAttribute("data-replace") ? replaceUrl : navigate)(pathname + search);
 });
 
 export function useUrl(): URL {

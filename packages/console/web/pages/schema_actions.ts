@@ -7,6 +7,7 @@ import { showPlan } from "../components/plan_dialog.ts";
 import { call, type InputOf, type OutputOf } from "../lib/api.ts";
 import { p } from "../lib/dom.ts";
 import { sentence } from "../lib/format.ts";
+import { setParams } from "../lib/router.ts";
 
 type Level = InputOf<"schemas.planCompatibility">["level"];
 type Version = InputOf<"schemas.planVersion">;
@@ -58,6 +59,11 @@ export function registerSchema(base?: Version): void {
       }),
     ],
     executeText: "Register",
+    afterwards() {
+      // A version in the URL would hide the new one.
+      const shown = new URLSearchParams(location.search).get("subject");
+      if (shown === base?.subject) setParams({ version: undefined });
+    },
     details: ({ difference }) => difference && diffView(difference.before, difference.after, 2),
     plan(values, signal) {
       const version: Version = {

@@ -85,17 +85,17 @@ function versionPicker(
   );
 }
 
-function subjectView({ versions, compatibility, shown, against }: Described): ComponentChild {
+function subjectView({ versions, compatibility, shown, difference }: Described): ComponentChild {
   const { schema, schemaType, references } = shown;
   const choices = versions.toReversed().map(String);
   const pickers = div(
     "row",
     versionPicker("Version", ["version", shown.version], choices),
-    versionPicker("Compare with", ["against", against?.version], [["", "None"], ...choices]),
+    versionPicker("Compare with", ["against", difference?.against], [["", "None"], ...choices]),
   );
   const definition = codeBlock(schema, schemaType === "PROTOBUF" ? schema : highlighted(schema));
-  const title = against
-    ? `Changes from version ${against.version} to ${shown.version}`
+  const title = difference
+    ? `Changes from version ${difference.against} to ${shown.version}`
     : "Definition";
   const reference = ({ name, subject, version }: (typeof references)[number]): VNode =>
     li(
@@ -112,7 +112,7 @@ function subjectView({ versions, compatibility, shown, against }: Described): Co
     ]),
     card(
       { title, aside: pickers },
-      div("card-body", against ? diffView(against.schema, schema) : definition),
+      div("card-body", difference ? diffView(difference.before, difference.after) : definition),
     ),
     references.length > 0 &&
       card({ title: "References" }, ul("ranking", references.map(reference))),

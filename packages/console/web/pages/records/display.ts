@@ -56,11 +56,11 @@ function choose(topic: string, param: (typeof PARAMS)[number], value: string): v
   localStorage.setItem(storageKey(topic), `${new URLSearchParams(chosen)}`);
 }
 
-/** Adds the remembered choice to a URL that has none. */
-export function useRememberedDisplay(topic: string, url: URL): void {
+/** Adds the remembered choice to a URL that has none, unless a filter depends on the formats. */
+export function useRememberedDisplay(topic: string, url: URL, isFiltered: boolean): void {
   useLayoutEffect(() => {
     const stored = localStorage.getItem(storageKey(topic));
-    if (!stored || PARAMS.some((one) => url.searchParams.has(one))) return;
+    if (!stored || isFiltered || PARAMS.some((one) => url.searchParams.has(one))) return;
     setParams(Object.fromEntries(new URLSearchParams(stored)));
   }, [url.href]);
 }

@@ -1,11 +1,22 @@
 // Exports the records of a search to a file, and resends dead letters.
 
-import { showForm } from "../../components/dialog.ts";
+import type { VNode } from "preact";
+import { useLayoutEffect, useState } from "preact/hooks";
+import {
+  closeDialog,
+  dialogFoot,
+  Modal,
+  showDialog,
+  toast,
+  useSubmit,
+} from "../../components/dialog.ts";
 import { fieldRow, numberField, selectField, textField } from "../../components/fields.ts";
 import { showPlan } from "../../components/plan_dialog.ts";
+import { errorNotice, notice } from "../../components/states.ts";
 import { call, type InputOf } from "../../lib/api.ts";
-import { plural } from "../../lib/format.ts";
-import type { RecordQuery } from "./search.ts";
+import { div, form, h, p } from "../../lib/dom.ts";
+import { count, plural } from "../../lib/format.ts";
+import type { RecordQuery } from "./loading.ts";
 
 const FORMATS = [
   ["jsonl", "JSON Lines"],
@@ -20,35 +31,87 @@ function download(name: string, parts: readonly Blob[]): void {
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
 
-export function exportRecords(query: RecordQuery): void {
-  showForm({
-    title: "Export records",
-    description: "Downloads the records of the current search, in its order and in full.",
-    fields: fieldRow(
-      selectField("format", "Format", FORMATS),
-      numberField("limit", "Maximum records", { required: true, min: 1, value: 1000 }),
-    ),
-    submitText: "Download",
-    async submit(values, signal) {
-      const format = values.choice<"jsonl" | "csv">("format");
-      const limit = values.number("limit") ?? 0;
-      const parts: Blob[] = [];
-      let [exported, size] = [0, 0];
-      let spans: InputOf<"records.export">["spans"];
-      while (exported < limit && size < EXPORT_BYTES_MAX && spans?.length !== 0) {
-        const page = await call(
-          "records.export",
-          { ...query, format, spans, limit: limit - exported },
-          signal,
-        );
-        parts.push(new Blob([page.text]));
-        [exported, size, spans] = [exported + page.count, size + page.text.length, page.remaining];
-      }
-      download(`${query.topic}.${format}`, parts);
-      const note = size < EXPORT_BYTES_MAX ? "" : ", the most that fit into 200 MiB";
-      return `Exported ${plural(exported, "record")}${note}`;
-    },
+type ExportRequest = InputOf<"records.export">;
+
+/** Downloads the file. `cautions` name whatever it lacks. */
+async function runExport(
+  request: ExportRequest,
+  onProgress: (records: number) => void,
+  signal: AbortSignal,
+) {
+  const parts: Blob[] = [];
+  let [exported, truncated, size] = [0, 0, 0];
+  let spans: ExportRequest["spans"];
+  while (exported < request.limit && size < EXPORT_BYTES_MAX && spans?.length !== 0) {
+    const page = await call(
+      "records.export",
+      { ...request, spans, limit: request.limit - exported },
+      signal,
+    );
+    const part = new Blob([page.text]);
+    parts.push(part);
+    [exported, truncated, size] = [
+      exported + page.count,
+      truncated + page.truncated,
+      size + part.size,
+    ];
+    spans = page.remaining;
+    onProgress(exported);
+  }
+  // The remaining offsets can be transaction markers, or records that do not match.
+  const next =
+    spans?.length === 0
+      ? undefined
+      : await call("records.browse", { ...request, spans, limit: 1 }, signal);
+  download(`${request.topic}.${request.format}`, parts);
+  const cautions: string[] = [];
+  if (next !== undefined && next.records.length + next.unread > 0) {
+    const remedy =
+      size < EXPORT_BYTES_MAX
+        ? "raise the maximum"
+        : "a file has at most 200 MiB, so narrow the search";
+    cautions.push(`More records ${next.records.length > 0 ? "match" : "may match"}: ${remedy}.`);
+  }
+  if (truncated > 0) {
+    cautions.push(
+      `Content beyond 4 MiB is cut off in ${plural(truncated, "record")}: use odradek consume.`,
+    );
+  }
+  return { message: `Exported ${plural(exported, "record")}`, cautions };
+}
+
+function ExportDialog({ query }: { readonly query: RecordQuery }): VNode {
+  const [controller] = useState(() => new AbortController());
+  useLayoutEffect(() => () => controller.abort(), []);
+  const [exported, setExported] = useState(0);
+  const [warning, setWarning] = useState("");
+  const { isBusy, error, onSubmit, clearError } = useSubmit(async (values) => {
+    setExported(0);
+    setWarning("");
+    const format = values.choice<ExportRequest["format"]>("format");
+    const request = { ...query, format, limit: values.number("limit") ?? Number.MAX_SAFE_INTEGER };
+    const { message, cautions } = await runExport(request, setExported, controller.signal);
+    if (cautions.length > 0) return setWarning([`${message}.`, ...cautions].join(" "));
+    toast.set(message);
+    closeDialog();
   });
+  const body = div(
+    { "class": "dialog-body", "aria-live": "polite" },
+    p("muted", "Downloads the records of the current search, in its order and in full."),
+    fieldRow(
+      selectField("format", "Format", FORMATS),
+      numberField("limit", "Maximum records", { min: 1, placeholder: "All" }),
+    ),
+    isBusy && p("muted", `${count(exported)} so far…`),
+    warning !== "" && notice("warning", warning),
+    error && errorNotice(error),
+  );
+  const foot = dialogFoot("Download", { isBusy });
+  return h(Modal, { title: "Export records" }, form({ onSubmit, onInput: clearError }, body, foot));
+}
+
+export function exportRecords(query: RecordQuery): void {
+  showDialog(h(ExportDialog, { query }));
 }
 
 export function resendLetters(choice: InputOf<"deadLetters.plan">): void {

@@ -1,28 +1,32 @@
-// Loads records page by page, or follows a topic. Both keep a limited number of them.
+// Loads the records of a search page by page, and keeps a limited number of them.
 
 import { useEffect, useState } from "preact/hooks";
 import type { RecordView } from "../../../server/records/view.ts";
-import { type ApiError, asApiError, call, type OutputOf, poll } from "../../lib/api.ts";
+import { type ApiError, asApiError, call, type InputOf, type OutputOf } from "../../lib/api.ts";
 import { SharedValue, useShared } from "../../lib/store.ts";
-import type { RecordQuery } from "./search.ts";
 
+export type RecordQuery = Omit<InputOf<"records.browse">, "spans" | "filter">;
 type Spans = OutputOf<"records.browse">["remaining"];
 
 const PAGE_RECORDS = 50;
-const PAGED_RECORDS_MAX = 500;
-const TAIL_RECORDS_MAX = 100;
-const TAIL_EVERY_MS = 1000;
+/** The rows that a search or a live tail keeps. */
+export const RECORDS_MAX = 500;
 
 const revision = new SharedValue(0);
 
-/** Restarts the search, after records were produced or deleted. */
+/** Repeats the search from its start. */
 export function reloadRecords(): void {
   revision.set(revision.value + 1);
 }
 
+export interface ListedRecord extends RecordView {
+  /** The number of offsets that a live tail has skipped before this record. */
+  readonly gap?: number;
+}
+
 export interface RecordFeed {
   /** Undefined until the first response. */
-  readonly records?: readonly RecordView[];
+  readonly records?: readonly ListedRecord[];
   readonly error?: ApiError | undefined;
   /** Partitions without a leader, which could not be read. */
   readonly offline?: number;
@@ -37,6 +41,8 @@ interface PagedFeed extends RecordFeed {
   readonly unread: number;
   /** All matches so far, of which only the last are kept. */
   readonly found: number;
+  /** The paths in filters that none of the searched records has. */
+  readonly missingPaths?: readonly string[];
   readonly isBusy: boolean;
 }
 
@@ -62,7 +68,7 @@ export function usePages(query: RecordQuery): PagedFeed & { readonly loadMore: (
     const limit = PAGE_RECORDS - (isFiltered ? 0 : before.found % PAGE_RECORDS);
     call("records.browse", { ...query, spans, limit }, controller.signal).then(
       (page) => {
-        const records = [...(before.records ?? []), ...page.records].slice(-PAGED_RECORDS_MAX);
+        const records = [...(before.records ?? []), ...page.records].slice(-RECORDS_MAX);
         const totals = { read: before.read + page.read, found: before.found + page.records.length };
         const offline = Math.max(before.offline ?? 0, page.offline);
         // A response is short, or even empty, if the node has spent its budget.
@@ -71,7 +77,10 @@ export function usePages(query: RecordQuery): PagedFeed & { readonly loadMore: (
           page.records.length < limit &&
           page.unread > 0 &&
           JSON.stringify(page.remaining) !== JSON.stringify(spans);
-        show({ ...page, ...totals, records, offline, isBusy });
+        const missingPaths = page.missingPaths.filter(
+          (one) => before.missingPaths?.includes(one) ?? true,
+        );
+        show({ ...page, ...totals, records, offline, missingPaths, isBusy });
         if (isBusy && !controller.signal.aborted) setNext({ key, spans: page.remaining });
       },
       (error: unknown) => show({ error: asApiError(error) }),
@@ -80,40 +89,4 @@ export function usePages(query: RecordQuery): PagedFeed & { readonly loadMore: (
   }, [key, spans]);
   // The copy makes a retry after an error a new request.
   return { ...feed, loadMore: () => setNext({ key, spans: feed.remaining?.slice() }) };
-}
-
-interface TailFeed extends RecordFeed {
-  /** Offsets that the node did not read, because records arrived faster than it shows them. */
-  readonly skipped: number;
-  readonly received: number;
-}
-
-export function useTail({ order, timeMs, offset, ...scope }: RecordQuery): TailFeed {
-  const [feed, setFeed] = useState<TailFeed>({ skipped: 0, received: 0 });
-  useEffect(() => {
-    const controller = new AbortController();
-    const { signal } = controller;
-    let position: Spans | undefined;
-    let state: TailFeed = { skipped: 0, received: 0 };
-    const step = async (): Promise<void> => {
-      try {
-        const tail = await call("records.tail", { ...scope, position }, signal);
-        position = tail.position;
-        state = {
-          records: [...tail.records, ...(state.records ?? [])].slice(0, TAIL_RECORDS_MAX),
-          skipped: state.skipped + tail.skipped,
-          received: state.received + tail.records.length,
-          offline: tail.offline,
-          behind: tail.records.length > 0 ? tail.behind : (state.behind ?? 0),
-        };
-      } catch (error) {
-        state = { ...state, error: asApiError(error) };
-      }
-      if (!signal.aborted) setFeed(state);
-    };
-    setFeed(state);
-    void poll(step, TAIL_EVERY_MS, signal);
-    return () => controller.abort();
-  }, [JSON.stringify(scope)]);
-  return feed;
 }

@@ -4,35 +4,16 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { ContentView, RecordView } from "../../../server/records/view.ts";
 import { showAssessedForm } from "../../components/assessed_dialog.ts";
-import { type FormValues, parsePair } from "../../components/dialog.ts";
-import {
-  areaField,
-  fieldRow,
-  numberField,
-  selectField,
-  textField,
-} from "../../components/fields.ts";
-import { call, type InputOf, type OutputOf, useQuery } from "../../lib/api.ts";
+import type { FormValues } from "../../components/dialog.ts";
+import { areaField, fieldRow, numberField, textField } from "../../components/fields.ts";
+import { call, type InputOf, type OutputOf } from "../../lib/api.ts";
 import { div, h } from "../../lib/dom.ts";
-import { sentence } from "../../lib/format.ts";
+import { HEADER_SYNTAX, headerLine, parseHeaderLine } from "../../lib/header_lines.ts";
 import { indentJson, isJson } from "../../lib/json.ts";
-import { FORMAT_NAMES } from "./display.ts";
+import { AUTOMATIC, formatOf, type FormPart, useFormatFields } from "./format_fields.ts";
 import { reloadRecords } from "./loading.ts";
 
-type Part = "key" | "value";
 type Copy = InputOf<"records.republish">;
-
-interface FormatProps {
-  readonly topic: string;
-  readonly part: Part;
-  /** Undefined for a new record. */
-  readonly original?: ContentView | null;
-}
-
-function formatOf(content: ContentView | null): string {
-  if (content === null) return "null";
-  return content.format ?? (content.encoding === "json" ? "original" : content.encoding);
-}
 
 /** A text area changes every line break to a line feed. */
 function normalized(text: string): string {
@@ -56,40 +37,18 @@ function editableText(content: ContentView | null): string {
   );
 }
 
-/** A new record defaults to the topic's subject, because its consumers expect encoded values. */
-function FormatField({ topic, part, original }: FormatProps): VNode {
-  const subject = `${topic}-${part}`;
-  const { data } = useQuery("schemas.list", { search: subject }, Infinity);
-  const type = data?.rows.find((row) => row.subject === subject)?.schemaType;
-  const canEncode = type === "AVRO" || type === "PROTOBUF";
-  const [chosen, setChosen] = useState(original === undefined ? undefined : formatOf(original));
-  const value = chosen ?? (canEncode ? "schema" : "text");
-  const note = original?.encoding === "json" ? original.note : undefined;
-  const choices = Object.entries({
-    ...(note && { original: note.startsWith("JSON") ? `${note}, not validated` : note }),
-    ...((canEncode || value === "schema") && { schema: `JSON, encoded with ${subject}` }),
-    ...FORMAT_NAMES,
-    ...(type && { text: "Text, without a schema id" }),
-    null: part === "key" ? "No key" : "No value (tombstone)",
-  });
-  return selectField(`${part}Format`, `${sentence(part)} format`, {
-    choices,
-    value,
-    setValue: setChosen,
-  });
-}
-
-function contentOf(values: FormValues, part: Part): string | null {
+function contentOf(values: FormValues, part: FormPart): string | null {
   const text = normalized(values.text(part));
   if (values.text(`${part}Format`) !== "null") return text;
   if (text === "") return null;
   throw new Error(`Clear the ${part}, or choose another ${part} format`);
 }
 
-function targetOf(values: FormValues, topic: string): Omit<Copy, "source" | "headers" | Part> {
-  const encoding = (part: Part) => {
+function targetOf(values: FormValues, topic: string): Omit<Copy, "source" | "headers" | FormPart> {
+  const encoding = (part: FormPart) => {
     const format = values.text(`${part}Format`);
-    if (format === "schema") return { [`${part}Subject`]: `${topic}-${part}` };
+    if (format === AUTOMATIC)
+      return { [`${part}Message`]: values.text(`${part}Message`) || undefined };
     return format === "null" ? {} : { [`${part}Format`]: format };
   };
   return { topic, partition: values.number("partition"), ...encoding("key"), ...encoding("value") };
@@ -99,22 +58,28 @@ function writeOf(values: FormValues, topic: string, kind: "new" | "copy"): Input
   return { writeRecord: { topic, kind: contentOf(values, "value") === null ? "tombstone" : kind } };
 }
 
+function NewFields({ topic, partitions }: { topic: string; partitions: number }): VNode {
+  const formats = useFormatFields(topic);
+  return div(
+    { class: "fields", onInput: formats.onInput },
+    fieldRow(
+      textField("key", "Key", { placeholder: "None" }),
+      numberField("partition", "Partition", {
+        min: 0,
+        max: partitions - 1,
+        placeholder: "Automatic",
+      }),
+    ),
+    areaField("value", "Value", { rows: 6 }),
+    formats.fields,
+    areaField("headers", "Headers", { rows: 2, hint: HEADER_SYNTAX }),
+  );
+}
+
 export function produceRecord(topic: string, partitions: number): void {
   showAssessedForm({
     title: `Produce to ${topic}`,
-    fields: [
-      fieldRow(
-        textField("key", "Key", { placeholder: "None" }),
-        numberField("partition", "Partition", {
-          min: 0,
-          max: partitions - 1,
-          placeholder: "Automatic",
-        }),
-      ),
-      areaField("value", "Value", { rows: 6 }),
-      fieldRow(h(FormatField, { topic, part: "key" }), h(FormatField, { topic, part: "value" })),
-      areaField("headers", "Headers", { rows: 2, hint: "One name=value per line" }),
-    ],
+    fields: h(NewFields, { topic, partitions }),
     submitText: "Produce",
     change: (values) => writeOf(values, topic, "new"),
     async submit(values, isConfirmed) {
@@ -122,7 +87,7 @@ export function produceRecord(topic: string, partitions: number): void {
         ...targetOf(values, topic),
         key: contentOf(values, "key") || null,
         value: contentOf(values, "value"),
-        headers: values.pairs("headers"),
+        headers: values.lines("headers").map(parseHeaderLine),
         isConfirmed,
       });
       reloadRecords();
@@ -131,25 +96,30 @@ export function produceRecord(topic: string, partitions: number): void {
   });
 }
 
-function headerLine({ key, value }: RecordView["headers"][number]): string {
-  const text = value === null ? "(null)" : `${value.encoding === "hex" ? "0x" : ""}${value.text}`;
-  return `${key}=${text}`.replace(/[\r\n]/g, "↵");
+function headerLines({ headers }: RecordView): string[] {
+  return headers.map(({ key, value }) =>
+    headerLine({
+      key,
+      value: value?.text ?? null,
+      format: value?.encoding === "hex" ? "hex" : undefined,
+    }),
+  );
 }
 
 /** Only the edited parts are sent. An unchanged header line becomes the index of the original. */
-function editsOf(values: FormValues, record: RecordView): Pick<Copy, "headers" | Part> {
-  const edited = (part: Part) => {
+function editsOf(values: FormValues, record: RecordView): Pick<Copy, "headers" | FormPart> {
+  const edited = (part: FormPart) => {
     const content = contentOf(values, part);
     const hasSameFormat = values.text(`${part}Format`) === formatOf(record[part]);
     if (hasSameFormat && (content ?? "") === editableText(record[part])) return undefined;
     const [lineBreak = "\n"] = lineBreaksOf(record[part]);
     return content?.replaceAll("\n", lineBreak) ?? null;
   };
-  const [before, after] = [record.headers.map(headerLine), values.lines("headers")];
+  const [before, after] = [headerLines(record), values.lines("headers")];
   const headers =
     before.join("\n") === after.join("\n")
       ? undefined
-      : after.map((line) => (before.includes(line) ? before.indexOf(line) : parsePair(line)));
+      : after.map((line) => (before.includes(line) ? before.indexOf(line) : parseHeaderLine(line)));
   return { key: edited("key"), value: edited("value"), headers };
 }
 
@@ -166,7 +136,7 @@ async function cautionsOf(
       cautions.push(`The original ${part} is valid JSON, and the edited one is not`);
     }
     const isAsBefore = topic === source && format === formatOf(record[part]);
-    if (isAsBefore || ["schema", "original", "null"].includes(format)) continue;
+    if (isAsBefore || [AUTOMATIC, "original", "null"].includes(format)) continue;
     const subject = `${topic}-${part}`;
     const { rows } = await call("schemas.list", { search: subject });
     if (rows.some((row) => row.subject === subject)) {
@@ -178,8 +148,17 @@ async function cautionsOf(
   return cautions;
 }
 
+/** Enter adds a line break only to a key that has several lines. */
+function keyField(key: ContentView | null): VNode {
+  const options = { value: editableText(key), ...sideEffectOf(key) };
+  return options.value.includes("\n")
+    ? areaField("key", "Key", { rows: 3, ...options })
+    : textField("key", "Key", { ...options, ...(key === null && { placeholder: "None" }) });
+}
+
 function CopyFields({ source, record }: { source: string; record: RecordView }): VNode {
   const [topic, setTopic] = useState(source);
+  const formats = useFormatFields(topic || source, record);
   const onChange = ({ target }: Event): void => {
     if (target instanceof HTMLInputElement && target.name === "topic")
       setTopic(target.value.trim());
@@ -187,29 +166,22 @@ function CopyFields({ source, record }: { source: string; record: RecordView }):
   const placeholder =
     topic === source ? `${record.partition}, unless the key changes` : "Automatic";
   return div(
-    { class: "fields", onChange },
+    { class: "fields", onChange, onInput: formats.onInput },
     fieldRow(
       textField("topic", "Topic", { required: true, value: source }),
       numberField("partition", "Partition", { min: 0, placeholder }),
     ),
-    areaField("key", "Key", {
-      rows: record.key?.encoding === "json" ? 3 : 1,
-      value: editableText(record.key),
-      ...sideEffectOf(record.key),
-    }),
+    keyField(record.key),
     areaField("value", "Value", {
       rows: 7,
       value: editableText(record.value),
       ...sideEffectOf(record.value),
     }),
-    fieldRow(
-      h(FormatField, { topic, part: "key", original: record.key }),
-      h(FormatField, { topic, part: "value", original: record.value }),
-    ),
+    formats.fields,
     areaField("headers", "Headers", {
       rows: Math.min(6, record.headers.length + 1),
-      value: record.headers.map(headerLine).join("\n"),
-      hint: "One name=value per line. An edited line is sent as text.",
+      value: headerLines(record).join("\n"),
+      hint: HEADER_SYNTAX,
     }),
   );
 }

@@ -1,11 +1,13 @@
 // The records of a topic: a search in either direction, or a live tail.
 
 import type { ComponentChild, VNode } from "preact";
+import { useEffect } from "preact/hooks";
 import type { ContentView, RecordView } from "../../../server/records/view.ts";
 import { action, badge, muted, status, textButton } from "../../components/basics.ts";
 import { commandBlock, highlighted } from "../../components/code.ts";
 import { emptyState, errorNotice, errorState, loading, notice } from "../../components/states.ts";
 import { dataTable, type TableColumn } from "../../components/table.ts";
+import { useQuery } from "../../lib/api.ts";
 import { a, div, h, section, span } from "../../lib/dom.ts";
 import { count, plural, timestamp } from "../../lib/format.ts";
 import { looksLikeJson } from "../../lib/json.ts";
@@ -14,8 +16,15 @@ import { produceCommand } from "../topic_actions.ts";
 import { RecordDrawer, stateBadge, withoutColors } from "./detail.ts";
 import { displayOf, displayTools, useRememberedDisplay } from "./display.ts";
 import { exportRecords, resendLetters } from "./export.ts";
-import { type RecordFeed, usePages, useTail } from "./loading.ts";
-import { queryOf, type RecordQuery, SearchForm, searchFormKey } from "./search.ts";
+import {
+  type ListedRecord,
+  type RecordFeed,
+  type RecordQuery,
+  reloadRecords,
+  usePages,
+} from "./loading.ts";
+import { queryOf, SearchForm, searchFormKey } from "./search.ts";
+import { useTail } from "./tail.ts";
 
 /** More does not fit into a row of a wide screen. */
 const PREVIEW_LENGTH = 200;
@@ -31,8 +40,8 @@ export function Records({
   readonly isReadOnly: boolean;
 }): VNode {
   const url = useUrl();
-  useRememberedDisplay(topic, url);
   const query = queryOf(topic, url);
+  useRememberedDisplay(topic, url, query.filters !== undefined);
   const isLive = url.searchParams.has("live");
   const [, partition, offset] = /^(\d+)-(\d+)$/.exec(url.searchParams.get("record") ?? "") ?? [];
   return section(
@@ -65,6 +74,7 @@ function recordLink({ partition, offset, timestamp: timeMs }: RecordView): VNode
       "class": "row-link",
       "href": withParams({ record: `${partition}-${offset}` }),
       "aria-label": name,
+      "data-replace": true,
     },
     text,
   );
@@ -87,9 +97,13 @@ function decodingBadge(content: ContentView | null): ComponentChild {
   return hasFailed && badge("Not decoded", "warning");
 }
 
-function withBadges({ value, state, source }: RecordView, ...content: ComponentChild[]): VNode {
+function withBadges(
+  { value, state, source, gap = 0 }: ListedRecord,
+  ...content: ComponentChild[]
+): VNode {
   const letter = source && badge("Dead letter", "warning");
-  return div("row tight", stateBadge(state), letter, decodingBadge(value), ...content);
+  const skipped = gap > 0 && badge(`After ${count(gap)} skipped`, "warning");
+  return div("row tight", skipped, stateBadge(state), letter, decodingBadge(value), ...content);
 }
 
 const VALUE_COLUMN: TableColumn<RecordView> = {
@@ -119,7 +133,7 @@ function feedView(
   { fields }: RecordQuery,
   empty: ComponentChild,
 ): ComponentChild {
-  if (records === undefined) return error ? errorState(error) : loading();
+  if (records === undefined) return error ? errorState(error, reloadRecords) : loading();
   const columns = COLUMNS.concat(fields?.map(fieldColumn) ?? VALUE_COLUMN);
   const keyOf = ({ partition, offset }: RecordView): string => `${partition}-${offset}`;
   return [
@@ -132,20 +146,35 @@ function feedView(
   ];
 }
 
+/** Shows the first records as soon as they arrive. */
+function EmptyTopic({ topic }: { readonly topic: string }): VNode {
+  const { data } = useQuery("records.browse", { topic, order: "newest", limit: 1 }, 2000);
+  useEffect(() => {
+    if (data?.records.length) reloadRecords();
+  }, [data]);
+  const command = commandBlock(produceCommand(topic));
+  return emptyState("send", "No records yet", "Use Produce above, or run:", command);
+}
+
+/** The likely reasons why a search has found nothing. */
+function hintsOf({ filters = [] }: RecordQuery, missingPaths: readonly string[]): string[] {
+  const padded = filters.filter(({ value }) => value !== value.trim());
+  return [
+    ...missingPaths.map((path) => `No searched record has “${path}”.`),
+    ...padded.map(({ value }) => `The filter “${value}” starts or ends with a space.`),
+  ];
+}
+
 function Pages({ query }: { readonly query: RecordQuery }): ComponentChild {
   const feed = usePages(query);
   const { topic, filters } = query;
-  const { records = [], read, unread, found, isBusy } = feed;
+  const { records = [], missingPaths = [], read, unread, found, isBusy } = feed;
+  const hints = hintsOf(query, read > 0 ? missingPaths : []);
   const isNarrowed = (filters ?? query.partition ?? query.timeMs ?? query.offset) !== undefined;
   const empty =
     isNarrowed || unread > 0
-      ? emptyState("search", unread > 0 ? "No matches yet" : "No matching records")
-      : emptyState(
-          "send",
-          "No records yet",
-          "Use Produce above, or run:",
-          commandBlock(produceCommand(topic)),
-        );
+      ? emptyState("search", unread > 0 ? "No matches yet" : "No matching records", ...hints)
+      : h(EmptyTopic, { topic });
   const progress = `searched ${count(read)} of ${plural(read + unread, "offset")}`;
   const total = filters
     ? `${count(found)} found, ${progress}`
@@ -189,6 +218,11 @@ function Tail({ query }: { readonly query: RecordQuery }): ComponentChild {
         textButton("Stop", () => setParams({ live: undefined }), { icon: "pause" }),
       ),
     ),
+    feed.isRecreated &&
+      notice(
+        "warning",
+        "The topic was deleted and created again. These records are from the new one.",
+      ),
     feedView(
       feed,
       query,

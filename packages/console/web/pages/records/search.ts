@@ -6,13 +6,12 @@ import { iconButton, textButton } from "../../components/basics.ts";
 import { FormValues } from "../../components/dialog.ts";
 import { type SelectChoices, selectOptions } from "../../components/fields.ts";
 import { icon } from "../../components/icons.ts";
-import type { InputOf } from "../../lib/api.ts";
 import { button, div, form, h, input, label, select } from "../../lib/dom.ts";
 import { localIso } from "../../lib/format.ts";
 import { choiceParam, integerParam, setParams } from "../../lib/router.ts";
 import { displayOf } from "./display.ts";
+import { type RecordQuery, reloadRecords } from "./loading.ts";
 
-export type RecordQuery = Omit<InputOf<"records.browse">, "spans" | "filter">;
 type Filter = NonNullable<RecordQuery["filters"]>[number];
 
 const FIELDS = [
@@ -40,29 +39,39 @@ const ORDERS = [
   ["newest", "Newest first"],
   ["oldest", "Oldest first"],
 ] as const;
+/** A search starts at the time or offset, so the choice includes the order. */
 const STARTS = [
   ["", "Any time"],
-  ["time", "From a time"],
-  ["offset", "From an offset"],
+  ["time oldest", "From a time"],
+  ["time newest", "Up to a time"],
+  ["offset oldest", "From an offset"],
+  ["offset newest", "Up to an offset"],
 ] as const;
 /** A topic with more partitions gets a number field instead of a list. */
 const LISTED_PARTITIONS_MAX = 200;
 
+/** The values of a filter's row, which may not be filled in yet. */
 function filterIn(url: URL, slot: string): Filter | undefined {
-  const value = url.searchParams.get(`filter${slot}`);
-  if (value === null) return undefined;
+  const param = (name: string) => url.searchParams.get(name + slot) ?? undefined;
   const chosen = <T extends string>(name: string, choices: readonly (readonly [T, string])[]) =>
-    choices.find(([one]) => one === url.searchParams.get(name + slot))?.[0];
+    choices.find(([one]) => one === param(name))?.[0];
+  if (["field", "operator", "path", "filter"].every((name) => !param(name))) return undefined;
   return {
     field: chosen("field", FIELDS) ?? "any",
     operator: chosen("operator", OPERATORS) ?? "contains",
-    path: url.searchParams.get(`path${slot}`) ?? undefined,
-    value,
+    path: param("path"),
+    value: param("filter") ?? "",
   };
 }
 
+/** Without a value, a filter tests for an empty string, or for the presence of its path. */
+function isComplete({ operator, path, value }: Filter): boolean {
+  if (value !== "" || operator === "equals" || operator === "differs") return true;
+  return path !== undefined && (operator === "contains" || operator === "excludes");
+}
+
 export function queryOf(topic: string, url: URL): RecordQuery {
-  const filters = SLOTS.flatMap((slot) => filterIn(url, slot) ?? []);
+  const filters = SLOTS.flatMap((slot) => filterIn(url, slot) ?? []).filter(isComplete);
   return {
     ...displayOf(topic, url),
     partition: integerParam(url, "partition"),
@@ -143,16 +152,18 @@ interface FilterProps {
 function FilterRow({ slot, remove }: FilterProps): VNode {
   const [filter] = useState(() => filterIn(new URL(location.href), slot));
   const [field, setField] = useState<string>(filter?.field ?? "any");
+  const [operator, setOperator] = useState<string>(filter?.operator ?? "contains");
   const named = (name: string, text: string): [string, string] => [
     name + slot,
     `${text} ${slot}`.trim(),
   ];
   const onChange = ({ target }: Event): void => {
-    if (target instanceof HTMLSelectElement && target.name === `field${slot}`)
-      setField(target.value);
+    if (!(target instanceof HTMLSelectElement)) return;
+    (target.name === `field${slot}` ? setField : setOperator)(target.value);
   };
   const placeholder = field === "json" ? "Path, such as user.id" : "Header name";
-  const search = { type: "search", maxLength: 1000, placeholder: "Filter records" };
+  const required = operator === "above" || operator === "below";
+  const search = { type: "search", maxLength: 1000, placeholder: "Filter records", required };
   return div(
     { class: "row filter", onChange },
     picker(named("field", "Field"), FIELDS, filter?.field ?? "any"),
@@ -190,6 +201,17 @@ function useFilterRows(formOf: () => HTMLFormElement): [rows: VNode[], add: VNod
   return [rows, textButton("Add filter", () => setSlots([...slots, ...free]), look)];
 }
 
+/** Makes the lists Start and Order follow the one that has changed. Returns the kind of start. */
+function alignStart(element: HTMLFormElement, changed: EventTarget | null): string {
+  const [start, order] = ["start", "order"].map((name) => element.elements.namedItem(name));
+  if (!(start instanceof HTMLSelectElement && order instanceof HTMLSelectElement)) return "";
+  const [kind = "", implied] = start.value.split(" ");
+  if (implied === undefined) return "";
+  if (changed === start) order.value = implied;
+  else start.value = `${kind} ${order.value}`;
+  return kind;
+}
+
 interface SearchFormProps {
   readonly query: RecordQuery;
   readonly partitions: number;
@@ -204,13 +226,14 @@ export function SearchForm({ query, partitions, isLive }: SearchFormProps): VNod
   const [rows, addButton] = useFilterRows(() => ref.current as HTMLFormElement);
   const onChange = ({ currentTarget, target }: Event): void => {
     const element = currentTarget as HTMLFormElement;
-    setStart(new FormValues(element).text("start"));
+    setStart(alignStart(element, target));
     // The fields that depend on a changed list must be rendered before the form is read.
     if (target instanceof HTMLSelectElement) setTimeout(() => apply(element));
   };
   const onSubmit = (event: Event): void => {
     event.preventDefault();
     apply(event.currentTarget as HTMLFormElement);
+    reloadRecords();
   };
   const time = timeMs === undefined ? "" : localIso(timeMs).slice(0, 19);
   return form(
@@ -225,7 +248,8 @@ export function SearchForm({ query, partitions, isLive }: SearchFormProps): VNod
       "row",
       partitionPicker(partitions, query.partition),
       !isLive && picker(["order", "Order"], ORDERS, query.order),
-      !isLive && picker(["start", "Start"], STARTS, initialStart),
+      !isLive &&
+        picker(["start", "Start"], STARTS, initialStart && `${initialStart} ${query.order}`),
       !isLive &&
         start === "time" &&
         box(["time", "Local time"], time, { type: "datetime-local", step: 1 }),
