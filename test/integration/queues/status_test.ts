@@ -109,7 +109,7 @@ test("one command counts the jobs in each state", async (context) => {
   assert.is(code, 0, output);
   assert.match(output, /QUEUE +WORKERS +WAITING +RUNNING +DELAYED +DEAD +OLDEST\n/);
   assert.match(output, /mailers +0 +8 +2 +3 +2 +6\d min\n/);
-  assert.match(output, "odradek dead-letters list --topic dlq.mailers");
+  assert.match(output, "odradek dead-letters list dlq.mailers");
   assert.match(output, /The scheduler of mailers is 6\d min behind/);
   const missing = await odradek(context, "queues missing");
   assert.is(missing.code, 1);

@@ -63,7 +63,7 @@ export const STATE_CASES: readonly RuleCase[] = [
         { resource: "topic", resourceName: "t", configName: "odradek.tiering.id", problem: "?" },
       ],
     },
-    /odradek.tiering.id of topic t: .* offline.*odradek configs --alter/,
+    /odradek.tiering.id of topic t: .* offline.*odradek configs alter/,
   ],
   [
     "old-voter",
