@@ -1,5 +1,5 @@
 // What all operations share: a plan, progress events, interruption and polling. An operation keeps
-// no state of its own, so it resumes by planning again from the state of the cluster.
+// no progress of its own, so it resumes by planning again from the state of the cluster.
 
 import { Fault, reason, sleep, unlessAborted } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
@@ -25,7 +25,14 @@ export interface OperationContext {
   readonly report: (event: OperationEvent) => void;
   /** Names the current phase of planning, which is shown only if it takes long. */
   readonly showActivity?: (activity: string) => void;
+  /** The task of a console that runs the operation. */
+  readonly task?: { readonly id: string; readonly nodeId: number };
+  /** Set by `withIntent`. Throws if another client has cancelled the operation. */
+  readonly checkIntent?: () => Promise<void>;
 }
+
+/** Values by subject, such as `the id of topic orders`. A missing subject has the value "none". */
+export type Assumptions = Readonly<Record<string, string>>;
 
 /** What an operation would do. Operations extend it with their own JSON data. */
 export interface OperationPlan {
@@ -34,6 +41,8 @@ export interface OperationPlan {
   readonly warnings: readonly string[];
   /** Reasons why the plan must not be executed. */
   readonly obstacles: readonly string[];
+  /** The facts that must still hold when the plan is executed. */
+  readonly assumptions?: Assumptions;
   /** The cluster that the plan was made for. */
   readonly clusterId?: string | null;
   /** `odradek.cluster.name`. Commands add it to a plan that has steps. */
@@ -76,16 +85,19 @@ const POLL_MS = 250;
 
 /** Polls until `check` returns a value. A retriable error counts as "not yet". */
 export async function waitUntil<T>(
-  { cluster: { clock }, signal }: Pick<OperationContext, "cluster" | "signal">,
+  context: Pick<OperationContext, "cluster" | "signal" | "checkIntent">,
   check: () => Promise<T | undefined>,
   { timeoutMs = Infinity, everyMs = POLL_MS, timeoutMessage = "Timed out" }: PollOptions = {},
 ): Promise<T> {
+  const { cluster, signal, checkIntent } = context;
+  const { clock } = cluster;
   const deadlineMs = clock.monotonic() + timeoutMs;
   for (;;) {
     signal.throwIfAborted();
     const startMs = clock.monotonic();
     let lastError = "";
     try {
+      if (checkIntent !== undefined) await unlessAborted(checkIntent(), signal);
       const value = await unlessAborted(check(), signal);
       if (value !== undefined) return value;
     } catch (error) {

@@ -238,7 +238,8 @@ test("a topic is created, configured, grown, written, exported and deleted", asy
   await execute();
   await sees("2 replicas each");
 
-  await submit("Delete topic", { "Type the name of the topic to confirm": "scratch" });
+  await fillDialog("Delete topic", { "Type the name of the topic to confirm": "scratch" });
+  await execute();
   await row("orders.dead").waitFor();
   await row("scratch").waitFor({ state: "detached" });
 });
@@ -329,7 +330,7 @@ test("groups of all four types have a lag, and offsets are reset as previewed", 
   await sees(/^4\d min/);
   await sees(
     "Replays 3 records",
-    await fillDialog("Reset offsets", { "Reset to": "shift", "Records": "-3" }),
+    await fillDialog("Reset offsets", { "Reset to": "shift", "Offsets": "-3" }),
   );
   await execute();
   const offsets = await cluster.admin.listGroupOffsets("nightly-export");
@@ -337,7 +338,8 @@ test("groups of all four types have a lag, and offsets are reset as previewed", 
     offsets.map(({ offset }) => offset),
     Array(12).fill(7),
   );
-  await submit("Delete");
+  await fillDialog("Delete");
+  await execute();
   await row("analytics").waitFor();
   await row("nightly-export").waitFor({ state: "detached" });
 });
@@ -375,8 +377,10 @@ test("clients are ranked by traffic, and a transaction is aborted", async () => 
   await visit(page, "/transactions");
   await sees("payments-", row("billing-worker-1"));
   // The earlier transaction would keep the partition's records uncommitted.
-  await submit("Abort billing-worker-2");
-  await submit("Abort billing-worker-1");
+  for (const id of [2, 1]) {
+    await fillDialog(`Abort billing-worker-${id}`);
+    await execute();
+  }
   await row("billing-worker-1").getByText("Ongoing").waitFor({ state: "detached" });
   await visit(page, "/topics/payments");
   await sees("Aborted");
@@ -486,6 +490,9 @@ test("a fourth broker is cordoned, kept and decommissioned", async () => {
   await sees("Cordoned", broker(4));
   await button("Stop").click();
   await dismissTask();
+  await sees("Interrupted", row("Decommission of node 4"));
+  await sees("Take over the unfinished", await fillDialog("Resume the decommission of node 4"));
+  await button("Cancel").click();
   await fillDialog("Keep: broker 4");
   await execute();
   await fourth.stop();

@@ -110,8 +110,7 @@ export const OTHER_COMMANDS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** These rows name something absent, in use or different, so they fail without an outage. */
-export const NEVER_PASS =
-  /^(cluster unregister|quorum remove|apply -f DRIFT|(topics|users)\.delete)/;
+export const NEVER_PASS = /^(cluster unregister|quorum remove|apply -f DRIFT|users\.delete)/;
 
 const ACL = {
   principal: "User:carol",
@@ -145,7 +144,6 @@ export const ROUTE_ROWS: { readonly [Name in RouteName]?: readonly [InputOf<Name
     { type: "topic", name: "solo", key: "segment.ms", value: "86400000" },
     ["-", "-", "fails", "fails"],
   ],
-  "topics.delete": [{ topic: "absent" }, NEEDS_QUORUM],
   "acls.create": [ACL, NEEDS_QUORUM],
   "acls.delete": [ACL, NEEDS_QUORUM],
   "users.setPassword": [{ user: "carol", mechanisms, password: "carol-secret" }, NEEDS_QUORUM],
@@ -173,11 +171,12 @@ export const OTHER_ROUTES: Readonly<Record<string, readonly string[]>> = {
       "clients.metrics",
       "topics.retention",
       "schemas.ofTopic",
+      "brokers.operations",
     ],
   ],
   "sends the change that the user names, and reports the response": [
-    ...["topics.create", "topics.addPartitions", "quotas.set"],
-    ...["records.produce", "groups.delete", "transactions.abort", "records.republish"],
+    ...["topics.create", "topics.addPartitions", "topics.planDeletion", "quotas.set"],
+    ...["records.produce", "groups.planDeletion", "transactions.planAbort", "records.republish"],
     ...["acls.planPreset", "schemas.planVersion", "schemas.planCompatibility"],
   ],
   "reports what the backup coordinator returns": ["overview.backup"],

@@ -62,7 +62,7 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "topics.partitions": [{ topic }, 403],
   "topics.create": [{ topic: "new", configs: [] }, 403],
   "topics.addPartitions": [{ topic, partitions: 9 }, 403],
-  "topics.delete": [{ topic }, 403],
+  "topics.planDeletion": [{ topic }, 403],
   "configs.list": [{ type: "topic", name: topic }, 403],
   "configs.alter": [{ type: "topic", name: topic, key: "retention.ms", value: "1" }, 403],
   "records.browse": [search, 403],
@@ -77,10 +77,11 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "groups.describe": [{ groupId }, 403],
   "groups.offsets": [{ groupId }, 403],
   "groups.queue": [{ groupId }, 403],
-  "groups.delete": [{ groupId }, 403],
+  "groups.planDeletion": [{ groupId }, 403],
   "groups.planReset": [{ groupId, to: "earliest" }, 403],
   "brokers.list": [{}, 403],
   "brokers.replicas": [{ id: 1 }, 403],
+  "brokers.operations": [{}, 403],
   "brokers.planBalance": [{}, 403],
   "brokers.planCancelMoves": [{}, 403],
   "brokers.planMaintenance": [{ id: 1, isOn: true }, 403],
@@ -93,7 +94,7 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "clients.instances": [{}, 403],
   "clients.metrics": [{ instanceId: "AAAAAAAAQACAAAAAAAAAAQ" }, 403],
   "transactions.list": [{}, 200],
-  "transactions.abort": [{ transactionalId }, 403],
+  "transactions.planAbort": [{ transactionalId }, 403],
   "schemas.list": [{}, 200],
   "schemas.ofTopic": [{ topic, part: "value" }, 200],
   "schemas.describe": [{ subject: `${topic}-value` }, 403],
@@ -202,7 +203,7 @@ test("every route and file rejects a foreign Host or Origin", async ({ url, admi
     await statusWith({ host: "kafka.example.com", origin: "https://kafka.example.com" }),
     200,
   );
-  assert.is((await admin.send("/api/topics.delete")).status, 405);
+  assert.is((await admin.send("/api/tasks.start")).status, 405);
 });
 
 test("a user without ACLs can read and change nothing", async ({ url, admin, cluster }) => {
@@ -292,7 +293,7 @@ test("risky changes need a confirmation, and a new password keeps its iterations
   assert.equal((await described())?.credentials, [{ mechanism, iterations: 8192 }]);
   await admin.call("users.delete", { ...user, isConfirmed: true });
   assert.match(
-    (await admin.post("topics.delete", { topic: "_schemas" })).body.toString(),
+    (await admin.post("topics.planDeletion", { topic: "_schemas" })).body.toString(),
     "read-only",
   );
   const { warnings } = await admin.call("changes.plan", {
@@ -575,7 +576,7 @@ test("a plan runs once, and a dead letter is resent once", async ({ admin, clust
   const plan = await admin.call("deadLetters.plan", { topic: "jobs.dead" });
   assert.equal(plan.steps, ["Resend 1 record to jobs"]);
   assert.is((await admin.execute(plan))?.state, "done");
-  assert.is((await admin.post("tasks.start", { id: plan.planId })).status, 409);
+  assert.is((await admin.execute(plan))?.state, "done");
   assert.equal(await allKeys(admin, { topic: "jobs", order: "oldest" }), ["job"]);
   const replan = () => admin.call("deadLetters.plan", { topic: "jobs.dead" });
   await until("nothing is left to resend", async () => (await replan()).planId === null);

@@ -1,11 +1,12 @@
 // odradek decommission: removes a node, running or dead, from the cluster.
 
-import { executeCancel, planCancel } from "@odradek/operations/decommission/cancel";
+import { executeCancel, readCancelPlan } from "@odradek/operations/decommission/cancel";
 import { executeDecommission } from "@odradek/operations/decommission/execute";
 import {
   checkedDecommissionPlan,
   type DecommissionPlan,
 } from "@odradek/operations/decommission/plan";
+import { OperationCancelled } from "@odradek/operations/intent";
 import { type ClusterNode, clusterNodes } from "@odradek/operations/restart/plan";
 import { readSnapshot } from "@odradek/operations/snapshot/read";
 import { sizeText } from "@odradek/operations/texts";
@@ -74,7 +75,8 @@ function remove(id: number, flags: DecommissionFlags, terminal: Terminal): Promi
         const message =
           `Node ${id} may still be cordoned. Run the command again to resume, or undo it with ` +
           `odradek decommission ${id} --cancel --execute`;
-        if (!context.signal.aborted) context.report({ type: "warning", message });
+        const isIntended = context.signal.aborted || error instanceof OperationCancelled;
+        if (!isIntended) context.report({ type: "warning", message });
         throw error;
       }
     },
@@ -85,8 +87,7 @@ function remove(id: number, flags: DecommissionFlags, terminal: Terminal): Promi
 
 function cancel(id: number, flags: DecommissionFlags, terminal: Terminal): Promise<void> {
   return runOperation(flags, terminal, {
-    plan: async ({ cluster, signal }) =>
-      planCancel(await readSnapshot(cluster, { withSizes: false, signal }), id),
+    plan: (context) => readCancelPlan(context, id),
     execute: (plan, context) => executeCancel(context, plan),
   });
 }

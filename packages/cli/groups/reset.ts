@@ -1,13 +1,14 @@
 // --reset-offsets of the three group commands: from flags to a plan, and its output.
 
-import { type TypedGroup, writeGroupOffsets } from "@odradek/operations/groups/kinds";
+import { executeReset, plannedReset } from "@odradek/operations/groups/execute_reset";
+import type { TypedGroup } from "@odradek/operations/groups/kinds";
 import {
-  activeStateOf,
   type GroupReset,
   planGroupReset,
   type ResetTarget,
   type ResolvedReset,
 } from "@odradek/operations/groups/reset";
+import { readGroupState } from "@odradek/operations/groups/state";
 import { placeName } from "@odradek/operations/texts";
 import { loadTopics } from "@odradek/operations/topic_metadata";
 import { Failure } from "../failure.ts";
@@ -48,31 +49,33 @@ export async function resetGroups(
   context: GroupsContext,
   { type, groupIds, prepare }: ResetOptions,
 ): Promise<ResetOutcome> {
-  const { admin, flags, terminal } = context;
+  const { cluster, flags, terminal } = context;
   if (flags.execute !== true && flags.dryRun !== true) {
     terminal.remark("Dry run: use --execute to apply these offsets", "warning");
   }
   const { fromFile: path } = flags;
   const file = path === undefined ? undefined : await readOffsets(path, flags.group, terminal);
-  if (file && flags.group === undefined) await loadTopics(context.cluster, groupIds.flatMap(file));
+  if (file && flags.group === undefined) await loadTopics(cluster, groupIds.flatMap(file));
   const byFlags = { to: resetTargetOf(context), topics: flags.topic?.map(parseTopicScope) };
   const errors: string[] = [];
   const plans = [];
   for (const groupId of new Set(groupIds)) {
     const group = { groupId, type };
-    const state = await activeStateOf(admin, group);
-    if (state !== undefined) {
+    const state = await readGroupState(cluster, group);
+    if (state.activeState !== undefined) {
       const rule = `Assignments can only be reset if the group '${groupId}' is inactive`;
-      errors.push(`${rule}, but the current state is ${state}.`);
+      errors.push(`${rule}, but the current state is ${state.activeState}.`);
       continue;
     }
     const offsets = await planReset(context, group, file ? { offsets: file(groupId) } : byFlags);
-    plans.push({ group, offsets, finish: prepare?.(groupId) });
+    const planned = flags.execute === true && (await plannedReset(cluster, state, offsets));
+    plans.push({ planned, offsets, finish: prepare?.(groupId) });
     if (offsets.length > 0 || flags.group === undefined) continue;
     terminal.remark(`Group ${groupId} has no committed offsets: nothing was reset`, "warning");
   }
-  for (const { group, offsets, finish } of flags.execute === true ? plans : []) {
-    await writeGroupOffsets(admin, group, offsets);
+  for (const { planned, finish } of plans) {
+    if (planned === false) continue;
+    await executeReset({ cluster, signal: new AbortController().signal }, planned);
     await finish?.();
   }
   return { offsets: plans.flatMap((one) => one.offsets), errors, hasSeveral: groupIds.length > 1 };

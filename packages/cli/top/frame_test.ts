@@ -28,7 +28,7 @@ const SAMPLE: TopSample = {
   groups: [
     {
       ...{ groupId: "g\n\x1b[2J", state: "Stable", type: "classic", topics: [LONG] },
-      ...{ lag: 5000, lagSeconds: 600, isComplete: false },
+      ...{ lag: 5000, lagSeconds: 600, offsetsBeyondEnd: 0, isComplete: false },
       ...{ consumeRate: 10, lagRate: 2.5, catchUpSeconds: null },
     },
   ],

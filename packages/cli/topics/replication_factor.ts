@@ -1,8 +1,7 @@
 // topics --alter --replication-factor: adds or removes replicas, and waits until that is done.
 
 import { clusterLabel, readClusterName } from "@odradek/operations/assessment/cluster_name";
-import { executeMoves } from "@odradek/operations/balance/execute";
-import { readRebalancePlan } from "@odradek/operations/balance/rebalance";
+import { executeRebalance, readRebalancePlan } from "@odradek/operations/balance/rebalance";
 import { Failure } from "../failure.ts";
 import { OperationDisplay } from "../operations/operation_display.ts";
 import type { TopicsContext } from "./flags.ts";
@@ -30,11 +29,10 @@ export async function changeReplicationFactor(
     });
     if (plan.obstacles.length > 0) throw new Failure(plan.obstacles.join("; "));
     for (const message of plan.warnings) report({ type: "warning", message });
-    if (plan.steps.length > 0) {
-      const label = clusterLabel(plan.clusterId, await readClusterName(cluster));
-      report({ type: "step", message: `Cluster: ${label}` });
-    }
-    const { moved } = await executeMoves(context, plan.moves, { topics });
+    if (plan.steps.length === 0) return;
+    const label = clusterLabel(plan.clusterId, await readClusterName(cluster));
+    report({ type: "step", message: `Cluster: ${label}` });
+    const { moved } = await executeRebalance(context, plan, {});
     if (moved > 0)
       report({ type: "step", message: `Replication factor is now ${replicationFactor}` });
   } catch (error) {

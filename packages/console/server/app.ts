@@ -24,6 +24,7 @@ import type { ConsoleOptions } from "./options.ts";
 import { type BrowserRequest, ReverseProxy } from "./reverse_proxy.ts";
 import { type ApiRoute, commandLine, type NeededAcl } from "./route.ts";
 import { ROUTES } from "./routes/mod.ts";
+import { RunOnce } from "./run_once.ts";
 import { ConsoleSessions, type SignIn } from "./sessions.ts";
 
 /** The response of `session.get`, `session.open` and `session.close`. */
@@ -47,7 +48,16 @@ export type SessionView =
       readonly clusterName: string | null;
       readonly version: string;
       readonly connectionFlags: readonly string[];
+      /** The routes whose requests need an Idempotency-Key to be repeated safely. */
+      readonly changeRoutes: readonly string[];
     };
+
+interface ParsedCall {
+  readonly call: string;
+  readonly input: unknown;
+  readonly request: HttpRequest;
+  readonly signIn: SignIn;
+}
 
 /** A record of 1 MiB fits, with the escapes of JSON. */
 const BODY_BYTES_MAX = 3 << 20;
@@ -55,6 +65,7 @@ const SIGN_IN_BYTES_MAX = 32 << 10;
 const CALLS_PER_SESSION_MAX = 24;
 /** Without authentication, all users share one session. In a large cluster their calls are slow. */
 const ANONYMOUS_CALLS_MAX = 16 * CALLS_PER_SESSION_MAX;
+const CHANGE_ROUTES = Object.entries(ROUTES).flatMap(([call, { change }]) => (change ? call : []));
 const CALLBACKS_IN_FLIGHT_MAX = 32;
 /** The path must fit into a cookie. */
 const REDIRECT = object({ returnTo: text(1500, 1) });
@@ -77,12 +88,14 @@ class ConsoleApp implements HttpApp {
   readonly #routes = new Map(Object.entries(ROUTES) as [string, ApiRoute<unknown, unknown>][]);
   readonly #callsInFlight = new WeakMap<object, number>();
   readonly #recentReads = new RecentReads();
+  readonly #runOnce: RunOnce;
   #assets: Promise<WebAssets> | undefined;
   #oidcFlow: Promise<OidcFlow> | undefined;
 
   constructor(context: AppContext, options: ConsoleOptions) {
     this.#context = context;
     this.#options = options;
+    this.#runOnce = new RunOnce(context.clock);
     this.#proxy = new ReverseProxy(options);
     this.#sessions = new ConsoleSessions(context, this.#proxy.basePath, options.requiredGroups);
   }
@@ -210,7 +223,8 @@ class ConsoleApp implements HttpApp {
     );
     const { displayName, groups } = principal;
     const account = { user: session.user, displayName, groups, mayInspect };
-    return { ...account, canSignOut: this.#sessions.needsSignIn, isReadOnly, ...cluster };
+    const changes = { isReadOnly, changeRoutes: CHANGE_ROUTES };
+    return { ...account, canSignOut: this.#sessions.needsSignIn, ...changes, ...cluster };
   }
 
   /** `owner` is a session, a route or the sign-in flow. */
@@ -228,11 +242,24 @@ class ConsoleApp implements HttpApp {
   async #call(call: string, request: HttpRequest, signIn: SignIn): Promise<unknown> {
     const route = this.#routes.get(call);
     if (route === undefined) throw new HttpError(404, "No such route");
-    const options = this.#options;
-    if (route.change !== undefined && options.isReadOnly) {
+    if (route.change !== undefined && this.#options.isReadOnly) {
       throw new HttpError(403, "This console is read-only (odradek.console.read.only)");
     }
     const input = route.input.parse(await request.json(BODY_BYTES_MAX), "");
+    const run = () => this.#run(route, { call, input, request, signIn });
+    const key =
+      route.change && (route.idempotencyKey?.(input) ?? request.header("idempotency-key"));
+    if (key === undefined) return await run();
+    const ageMs = Number(request.header("odradek-attempt-age-ms") ?? 0);
+    const { signal } = request;
+    return await this.#runOnce.run(
+      { user: signIn.user, key, content: [call, input], ageMs, signal },
+      run,
+    );
+  }
+
+  async #run(route: ApiRoute<unknown, unknown>, { call, input, request, signIn }: ParsedCall) {
+    const options = this.#options;
     using borrowed = this.#sessions.borrow(signIn);
     const { session, readings, groupReadings } = borrowed;
     const { cluster, user } = session;

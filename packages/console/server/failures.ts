@@ -3,6 +3,7 @@
 import { Fault, reason, Unreached } from "@odradek/base";
 import { BrokerRefused } from "@odradek/client";
 import { HttpError } from "@odradek/http";
+import { ClusterChanged } from "@odradek/operations/assumptions";
 import { QUORUM_LOST } from "@odradek/operations/snapshot/unknown";
 import type { ClusterReadings } from "./readings/cluster_readings.ts";
 
@@ -42,6 +43,7 @@ export function isDenial(error: unknown): boolean {
 export function httpErrorOf(error: unknown, grants: () => readonly string[]): unknown {
   if (error instanceof Error && isDenial(error))
     return new PermissionDenied(error.message, grants());
+  if (error instanceof ClusterChanged) return new HttpError(409, error.message);
   if (error instanceof BrokerRefused) {
     if (NOT_FOUND.includes(error.error)) return new HttpError(404, error.message);
     return new HttpError(error.isRetriable ? 503 : 422, error.message);

@@ -5,7 +5,8 @@ import { randomUuid } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
 import { HttpError } from "@odradek/http";
 import type { AuditResource } from "@odradek/network/audit/event";
-import type { OperationContext, OperationPlan } from "@odradek/operations/operation";
+import { checkPlan, type PlanChecks } from "@odradek/operations/assumptions";
+import type { OperationContext } from "@odradek/operations/operation";
 
 export interface PreparedTask {
   readonly title: string;
@@ -13,14 +14,15 @@ export interface PreparedTask {
   readonly command: string;
   /** What the task changes, for the audit log. */
   readonly resources?: readonly AuditResource[];
-  /** Plans again before the start, if `run` does not check what may have changed. */
-  readonly replan?: () => Promise<Pick<OperationPlan, "warnings" | "obstacles">>;
+  /** Reads the cluster again before the start. */
+  replan(): Promise<PlanChecks>;
+  /** Resolves when the cluster shows the previewed result. */
   run(context: OperationContext): Promise<unknown>;
 }
 
 interface StoredPlan {
   readonly task: PreparedTask;
-  readonly warnings: readonly string[];
+  readonly previewed: PlanChecks;
   readonly expiresAtMs: number;
 }
 
@@ -42,24 +44,22 @@ export class SessionPlans {
   }
 
   /** The id is random, so a dialog that has outlived its session cannot name another plan. */
-  add(task: PreparedTask, warnings: readonly string[]): string {
+  add(task: PreparedTask, previewed: PlanChecks): string {
     const { clock, random } = this.#cluster;
     const id = randomUuid(random);
-    this.#plans.set(id, { task, warnings, expiresAtMs: clock.monotonic() + LIFETIME_MS });
+    this.#plans.set(id, { task, previewed, expiresAtMs: clock.monotonic() + LIFETIME_MS });
     if (this.#plans.size > PLANS_MAX) this.#plans.delete(this.#plans.keys().next().value ?? "");
     return id;
   }
 
-  /** Throws HttpError 409 if the plan is gone, or has a risk that the preview did not show. */
+  /** Throws HttpError 409 if the plan is gone, and ClusterChanged if it is out of date. */
   async take(id: string): Promise<PreparedTask> {
     const plan = this.#plans.get(id);
     this.#plans.delete(id);
     if (plan === undefined || this.#cluster.clock.monotonic() > plan.expiresAtMs) {
-      throw new HttpError(409, "The plan has expired or was already executed: review it again");
+      throw new HttpError(409, "The plan has expired or was rejected: review it again");
     }
-    const { obstacles = [], warnings = [] } = (await plan.task.replan?.()) ?? {};
-    const [risk] = [...obstacles, ...warnings.filter((one) => !plan.warnings.includes(one))];
-    if (risk === undefined) return plan.task;
-    throw new HttpError(409, `The cluster has changed since the preview: ${risk}`);
+    checkPlan(plan.previewed, await plan.task.replan());
+    return plan.task;
   }
 }

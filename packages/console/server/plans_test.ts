@@ -16,7 +16,9 @@ function taskWith(warnings: readonly string[], obstacles: readonly string[]): Pr
 test("a plan is rejected if it has gained an obstacle or a warning", async () => {
   const plans = new SessionPlans({ clock: new SimulatedClock(), random: seededRandom(1) });
   const outcome = (task: PreparedTask): Promise<string> =>
-    plans.take(plans.add(task, ["shown"])).then(({ title }) => title, String);
+    plans
+      .take(plans.add(task, { warnings: ["shown"], obstacles: [] }))
+      .then(({ title }) => title, String);
   assert.is(await outcome(taskWith(["shown"], [])), "task");
   assert.match(await outcome(taskWith(["shown", "new"], [])), /since the preview: new$/);
   assert.match(await outcome(taskWith([], ["blocked"])), /since the preview: blocked$/);

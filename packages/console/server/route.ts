@@ -39,10 +39,12 @@ export interface ApiRoute<Input, Output> {
    * contain secrets or the contents of records.
    */
   readonly change?: (input: Input, context: RouteContext) => string;
+  /** Identifies the repeats of a change. Default: the header Idempotency-Key. */
+  idempotencyKey?(input: Input): string;
   /** Marks a route that exports records, and describes the export for the audit log. */
   exported?(input: Input, output: NoInfer<Output> | undefined): Record<string, unknown>;
   /** Marks a route that shows records, and describes them for the audit log. */
-  shown?(input: Input): Record<string, unknown>;
+  shown?(input: Input): Record<string, unknown> | undefined;
   /** The audited resources of a successful call, if they are not those of `needs`. */
   changed?(input: Input, context: RouteContext): readonly AuditResource[] | undefined;
   /** Limits the calls in flight over all sessions, if one call needs much memory. */

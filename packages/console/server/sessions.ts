@@ -41,7 +41,7 @@ export interface BorrowedSession
 }
 
 export class ConsoleSessions {
-  readonly tasks: ConsoleTasks = new ConsoleTasks((status, bug) => this.#taskEnded(status, bug));
+  readonly tasks: ConsoleTasks;
   readonly #context: AppContext;
   /** Browsers send a host's cookies to all its ports, so nodes on one host need different names. */
   readonly #cookieName: string;
@@ -55,6 +55,7 @@ export class ConsoleSessions {
   #sweep: Timer;
 
   constructor(context: AppContext, basePath = "", requiredGroups: readonly string[] = []) {
+    this.tasks = new ConsoleTasks(context.nodeId, (status, bug) => this.#taskEnded(status, bug));
     this.#requiredGroups = requiredGroups;
     this.#lines = new RareLines(context.clock, context.logger);
     this.#context = context;

@@ -3,8 +3,10 @@
 
 import { Fault, reason } from "@odradek/base";
 import { BrokerRefused, type Cluster } from "@odradek/client";
+import { mayRetry } from "@odradek/client/refused";
 import { HttpError } from "@odradek/http";
 import type { AuditResource } from "@odradek/network/audit/event";
+import { OperationCancelled } from "@odradek/operations/intent";
 import type { OperationContext, OperationProgress } from "@odradek/operations/operation";
 import type { PreparedTask } from "./plans.ts";
 
@@ -14,7 +16,7 @@ export interface TaskStatus {
   readonly title: string;
   readonly command: string;
   readonly resources: readonly AuditResource[];
-  state: "running" | "done" | "failed" | "stopped";
+  state: "running" | "done" | "failed" | "stopped" | "cancelled";
   /** The last step or the error. */
   message: string;
   warnings: readonly string[];
@@ -42,11 +44,19 @@ const TASKS_KEPT = 100;
 const DONE_SHOWN_MS = 30_000;
 const STOPPED = "Stopped. Moves in flight continue and throttles stay until you resume or cancel.";
 
+function failureOf(error: unknown): Pick<TaskStatus, "state" | "message"> {
+  if (error instanceof OperationCancelled) return { state: "cancelled", message: error.message };
+  const caution = mayRetry(error) ? ". The change may have run: review a new plan first" : "";
+  return { state: "failed", message: reason(error) + caution };
+}
+
 export class ConsoleTasks {
+  readonly #nodeId: number;
   readonly #onEnd: (status: TaskStatus, bug: unknown) => void;
   readonly #tasks = new Map<string, RunningTask>();
 
-  constructor(onEnd: (status: TaskStatus, bug: unknown) => void) {
+  constructor(nodeId: number, onEnd: (status: TaskStatus, bug: unknown) => void) {
+    this.#nodeId = nodeId;
     this.#onEnd = onEnd;
   }
 
@@ -54,6 +64,10 @@ export class ConsoleTasks {
     return Array.from(this.#tasks.values(), ({ status }) => status).filter(
       (one) => one.user === user,
     );
+  }
+
+  isRunning(id: string): boolean {
+    return this.#tasks.get(id)?.status.state === "running";
   }
 
   start(id: string, task: PreparedTask, owner: TaskOwner): TaskStatus {
@@ -95,11 +109,13 @@ export class ConsoleTasks {
     };
     let bug: unknown;
     try {
-      await task.run({ cluster, signal, report });
+      await task.run({ cluster, signal, report, task: { id: status.id, nodeId: this.#nodeId } });
       Object.assign(status, { state: "done", message: "Done" });
     } catch (error) {
-      status.state = signal.aborted ? "stopped" : "failed";
-      status.message = signal.aborted ? STOPPED : reason(error);
+      Object.assign(
+        status,
+        signal.aborted ? { state: "stopped", message: STOPPED } : failureOf(error),
+      );
       const isExpected =
         signal.aborted || [Fault, BrokerRefused, HttpError].some((type) => error instanceof type);
       if (!isExpected) bug = error;

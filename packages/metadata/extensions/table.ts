@@ -260,6 +260,15 @@ export const EXTENSION_STATE = {
       repair: "set it to a list of broker ids, or delete it",
     },
   },
+  /** The balances and decommissions that have neither completed nor been cancelled. */
+  operations: {
+    resource: "cluster",
+    key: "odradek.operations",
+    access: "kept",
+    codec: TEXT_CODEC,
+    version: 1,
+    rollback: { effect: "none", reason: "Only the commands and the console read it" },
+  },
   topicPolicies: {
     resource: "cluster",
     key: "odradek.topic.policies",

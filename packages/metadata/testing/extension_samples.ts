@@ -47,6 +47,7 @@ const STORED: Record<KindName, readonly [key: string, text: string]> = {
   chosenMinIsr: ["odradek.extension.chosen.min.isr", "true"],
   earlyTopic: ["odradek.extension.early.topic", "1"],
   balancerMoves: ["odradek.balancing.state", "orders:0,leader.replication.throttled.rate=1024"],
+  operations: ["odradek.operations", "kind=decommission&target=4&run=AAAAAAAQ"],
   maintenance: ["odradek.maintenance.brokers", "7,8"],
   topicPolicies: ["odradek.topic.policies", "prod.*:deletion=deny"],
   shareGroupConfigs: ["odradek.share.key.order.enable", "true"],

@@ -140,6 +140,7 @@ export function isOperationalKey(key: string): boolean {
     key === EXEMPT_KEY ||
     key === "cordoned.log.dirs" ||
     key === "odradek.balancing.state" ||
+    key === "odradek.operations" ||
     key === "odradek.maintenance.brokers"
   );
 }

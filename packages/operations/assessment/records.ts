@@ -96,7 +96,7 @@ export async function assessRecordDeletions(
   if (newStarts.length > 0) await assessUnconsumed(cluster, newStarts, findings);
 }
 
-async function assessUnconsumed(
+export async function assessUnconsumed(
   cluster: Cluster,
   newStarts: readonly RecordsToDelete[],
   findings: ChangeFindings,

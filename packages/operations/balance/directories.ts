@@ -2,6 +2,7 @@
 
 import { type Cluster, type ReplicaMove, unwrap } from "@odradek/client";
 import type { DirectoryMove } from "@odradek/metadata/balancing/types";
+import { undoIfCancelled } from "../intent.ts";
 import { type OperationContext, OperationFailed, waitUntil } from "../operation.ts";
 import { partitionName } from "../snapshot/snapshot.ts";
 import { counted } from "../texts.ts";
@@ -40,7 +41,11 @@ export async function executeDirectoryMoves(
   const brokers = moves.map(({ broker }) => broker);
   const execution = new DirectoryExecution(context, moves, options);
   await waitUntil(context, () => setDirectoryThrottle(context.cluster, brokers, rate));
-  await waitUntil(context, async () => (await execution.advance()) || undefined);
+  const running = waitUntil(context, async () => (await execution.advance()) || undefined);
+  await undoIfCancelled(running, async () => {
+    await cancelDirectoryMoves(context.cluster, execution.lastRound);
+    await setDirectoryThrottle(context.cluster, brokers, 0);
+  });
   await waitUntil(context, () => setDirectoryThrottle(context.cluster, brokers, 0));
   if (execution.failures.size === 0) return execution.moved;
   const lines = [...execution.failures].map(
@@ -80,6 +85,8 @@ function requestOf({ topic, partition, broker }: DirectoryMove, path: string): R
 
 class DirectoryExecution {
   moved = 0;
+  /** The moves that the last call of `advance` has started. */
+  lastRound: DirectoryMove[] = [];
   /** The names of the replicas that were not moved, by reason. */
   readonly failures = new Map<string, string[]>();
   readonly #context: OperationContext;
@@ -104,6 +111,7 @@ class DirectoryExecution {
   /** Returns true when no move is left. */
   async advance(): Promise<boolean> {
     const { cluster, report } = this.#context;
+    this.lastRound = [];
     const live = await readLiveBrokers(cluster);
     const nowMs = cluster.clock.monotonic();
     for (const [broker, tasks] of this.#tasks) {
@@ -154,6 +162,7 @@ class DirectoryExecution {
     const requests = batch
       .filter((task) => tasks.has(task))
       .map((task) => ({ ...requestOf(task, task.to), task }));
+    this.lastRound.push(...requests.map(({ task }) => task));
     for (const [{ task }, outcome] of await cluster.admin.alterReplicaLogDirs(requests)) {
       task.attempts++;
       if (outcome !== true && task.attempts === ATTEMPTS_MAX) this.#fail(task, outcome.message);

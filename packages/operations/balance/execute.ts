@@ -4,6 +4,7 @@
 import type { TopicPartition } from "@odradek/base";
 import { BrokerRefused, type Reassignment, unwrap } from "@odradek/client";
 import type { PartitionMove } from "@odradek/metadata/balancing/types";
+import { undoIfCancelled } from "../intent.ts";
 import { type OperationContext, OperationFailed, waitUntil } from "../operation.ts";
 import { partitionName } from "../snapshot/snapshot.ts";
 import { counted, nodeNames, sizeText } from "../texts.ts";
@@ -57,7 +58,8 @@ export async function executeMoves(
     context.report({ type: "step", message: `Reassigning ${count}, ${limit}` });
   }
   const execution = new Execution(context, moves, { ...options, throttles });
-  await waitUntil(context, async () => (await execution.advance()) || undefined);
+  const running = waitUntil(context, async () => (await execution.advance()) || undefined);
+  await undoIfCancelled(running, () => execution.undoLastRound());
   if (execution.failures.length === 0) return { moved: execution.moved };
   const lines = [...Map.groupBy(execution.failures, ({ reason }) => reason)].map(
     ([reason, some]) => `${counted("partition", some.map(partitionName))}: ${reason}`,
@@ -69,6 +71,7 @@ export async function executeMoves(
 export async function cancelMoves(
   { cluster, report }: OperationContext,
   partitions: readonly TopicPartition[] | "all",
+  known?: Throttles,
 ): Promise<{ readonly cancelled: number }> {
   const { admin } = cluster;
   const moving = await admin.listReassignments(partitions);
@@ -79,7 +82,7 @@ export async function cancelMoves(
     if (!isOver && !isDeleted(outcome) && unwrap(outcome)) cancelled++;
   }
   if ((await admin.listReassignments("all")).length === 0) {
-    const throttles = await Throttles.read(cluster);
+    const throttles = known ?? (await Throttles.read(cluster));
     const live = await readLiveBrokers(cluster);
     await throttles.clear(live, (message) => report({ type: "warning", message }));
   }
@@ -99,6 +102,7 @@ class Execution {
   readonly #started = new Map<string, Started>();
   readonly #downSinceMs = new Map<number, number>();
   #renewedMs = -Infinity;
+  #lastRound: readonly TopicPartition[] = [];
 
   constructor(
     context: OperationContext,
@@ -117,6 +121,7 @@ class Execution {
   /** Returns true when everything is done. */
   async advance(): Promise<boolean> {
     const { cluster, signal, report } = this.#context;
+    this.#lastRound = [];
     const isBetweenRounds = this.#started.size === 0 && this.#waiting.size > 0;
     if (isBetweenRounds && !this.#pace.isDue(cluster.clock.monotonic())) return false;
     const live = await readLiveBrokers(cluster);
@@ -133,6 +138,11 @@ class Execution {
     const waitingBytes = this.#waiting.values().reduce((sum, { bytes }) => sum + bytes, 0);
     await this.#progress.update(this.#copying(), { live, waitingBytes });
     return false;
+  }
+
+  /** The client that has cancelled the run may not have seen its last moves and throttles. */
+  async undoLastRound(): Promise<void> {
+    await cancelMoves(this.#context, this.#lastRound, this.#throttles);
   }
 
   #adopt(listed: readonly Reassignment[]): void {
@@ -178,6 +188,7 @@ class Execution {
       await this.#limit(live, batch.length > 0);
     }
     signal.throwIfAborted();
+    this.#lastRound = batch;
     const requests = batch.map((started) => ({ ...started, replicas: started.target, started }));
     for (const [{ started }, outcome] of await cluster.admin.alterReassignments(requests)) {
       const name = partitionName(started);

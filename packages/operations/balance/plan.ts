@@ -43,6 +43,7 @@ export interface RebalancePlan extends OperationPlan, BalancePlan {
   readonly bytesToCopy: number;
   /** The selected topics; undefined for all. */
   readonly topics?: readonly string[] | undefined;
+  readonly replicationFactor?: number | undefined;
   /** The brokers whose throttle for moves between log directories is removed at the end. */
   readonly directoryThrottles: readonly number[];
 }
@@ -80,6 +81,7 @@ export function* planRebalanceInSteps(
   const known = {
     clusterId: snapshot.clusterId,
     topics: options.topics,
+    replicationFactor: options.replicationFactor,
     steps: [
       ...stepsOf({ ...snapshot, partitions: selected }, { ...plan, elections }, options),
       ...directoryThrottleSteps(directoryThrottles),

@@ -1,9 +1,10 @@
-// Cancels a decommission. Replicas that have moved stay where they are.
+// Cancels a decommission, wherever it runs. Replicas that have moved stay where they are.
 
-import { unwrap } from "@odradek/client";
 import { cancelMoves } from "../balance/execute.ts";
 import { NO_ACTIVE_CONTROLLER } from "../health/can_stop.ts";
-import type { OperationContext, OperationPlan } from "../operation.ts";
+import { endIntents, intentAssumptions, type RecordedIntent } from "../intent.ts";
+import { type OperationContext, OperationFailed, type OperationPlan } from "../operation.ts";
+import { readSnapshot } from "../snapshot/read.ts";
 import {
   brokerOf,
   type ClusterSnapshot,
@@ -13,15 +14,29 @@ import {
 import { withUnknown } from "../snapshot/unknown.ts";
 import { waitForSnapshot } from "../snapshot/wait.ts";
 import { counted } from "../texts.ts";
-import { CORDON_KEY } from "./execute.ts";
+import { CORDON_KEY, uncordon } from "./execute.ts";
+import { readDecommissionIntents } from "./plan.ts";
 
 export interface DecommissionCancelPlan extends OperationPlan {
   readonly id: number;
+  readonly isRegistered: boolean;
   readonly isCordoned: boolean;
   readonly reassignments: readonly { readonly topic: string; readonly partition: number }[];
 }
 
-export function planCancel(snapshot: ClusterSnapshot, id: number): DecommissionCancelPlan {
+export async function readCancelPlan(
+  { cluster, signal }: OperationContext,
+  id: number,
+): Promise<DecommissionCancelPlan> {
+  const intents = await readDecommissionIntents(cluster, id);
+  return planCancel(await readSnapshot(cluster, { withSizes: false, signal }), id, intents);
+}
+
+export function planCancel(
+  snapshot: ClusterSnapshot,
+  id: number,
+  intents: readonly RecordedIntent[] = [],
+): DecommissionCancelPlan {
   const broker = brokerOf(snapshot, id);
   const isCordoned = broker?.isCordoned === true;
   const reassignments = snapshot.partitions
@@ -29,32 +44,45 @@ export function planCancel(snapshot: ClusterSnapshot, id: number): DecommissionC
     .map(({ topic, partition }) => ({ topic, partition }));
   const names = counted("partition", reassignments.map(partitionName));
   const steps = [
+    ...(intents.length > 0 ? [`End the decommission of node ${id}`] : []),
     ...(reassignments.length > 0 ? [`Cancel the reassignment of ${names}`] : []),
     ...(isCordoned ? [`Uncordon broker ${id}`] : []),
   ];
+  const isRegistered = broker !== undefined;
   const obstacles = [
     ...(snapshot.quorum === null ? [NO_ACTIVE_CONTROLLER] : []),
-    ...(broker === undefined ? [`There is no broker ${id}`] : []),
+    ...(isRegistered || intents.length > 0 ? [] : [`There is no broker ${id}`]),
   ];
-  const isDown = broker !== undefined && broker.state !== "live";
-  const warnings = isDown
-    ? [`Broker ${id} is down: to uncordon it, start it and cancel again`]
-    : [];
-  const { clusterId } = snapshot;
-  const plan = { clusterId, id, isCordoned, reassignments, steps, warnings, obstacles };
+  const warnings =
+    isRegistered && broker.state !== "live"
+      ? [`Broker ${id} is down: to uncordon it, start it and cancel again`]
+      : [];
+  const assumptions = {
+    [`broker ${id}`]: isRegistered ? "registered" : "unregistered",
+    ...intentAssumptions(intents),
+  };
+  const node = { clusterId: snapshot.clusterId, id, isRegistered, isCordoned };
+  const plan = { ...node, reassignments, steps, warnings, obstacles, assumptions };
   return withUnknown(plan, overridableUnknown(snapshot), { allowUnknown: true });
 }
 
 export async function executeCancel(
   context: OperationContext,
-  { id, isCordoned, reassignments }: DecommissionCancelPlan,
+  { id, isRegistered, isCordoned }: DecommissionCancelPlan,
 ): Promise<{ readonly cancelled: number }> {
-  const result = await cancelMoves(context, reassignments);
-  if (!isCordoned) return result;
-  const change = { type: "broker", name: `${id}`, unset: [CORDON_KEY] } as const;
-  unwrap((await context.cluster.admin.alterConfigs([change])).get(change));
-  await waitForSnapshot(context, (snapshot) =>
-    brokerOf(snapshot, id)?.isCordoned === true
+  const intents = await readDecommissionIntents(context.cluster, id);
+  await endIntents(context, intents);
+  // The run has continued since the plan was made.
+  const snapshot = await waitForSnapshot(context, () => undefined);
+  const broker = brokerOf(snapshot, id);
+  if (isRegistered && broker === undefined) {
+    throw new OperationFailed(`Broker ${id} was unregistered first: start it to register it again`);
+  }
+  const result = await cancelMoves(context, planCancel(snapshot, id).reassignments);
+  if (broker?.state !== "live" || (!isCordoned && intents.length === 0)) return result;
+  await uncordon(context.cluster, id);
+  await waitForSnapshot(context, (next) =>
+    brokerOf(next, id)?.isCordoned === true
       ? `Broker ${id} is still cordoned: remove ${CORDON_KEY} from its properties file`
       : undefined,
   );

@@ -1,16 +1,23 @@
 // Executes a decommission. Each step first checks whether it is needed, so a second run resumes.
 
-import { unwrap } from "@odradek/client";
+import { type Cluster, unwrap } from "@odradek/client";
 import { preferDirectories } from "../balance/directories.ts";
 import { BrokerRefused } from "@odradek/client/refused";
 import { executeMoves, type ExecuteMovesOptions } from "../balance/execute.ts";
 import { canStop } from "../health/can_stop.ts";
-import type { OperationContext } from "../operation.ts";
+import { OperationCancelled, undoIfCancelled, withIntent } from "../intent.ts";
+import { type OperationContext, waitUntil } from "../operation.ts";
 import { type ClusterNode, clusterNodes } from "../restart/plan.ts";
 import { brokerOf, type ClusterSnapshot, partitionName, voterOf } from "../snapshot/snapshot.ts";
 import { waitForSnapshot } from "../snapshot/wait.ts";
 import { counted } from "../texts.ts";
-import { type DecommissionRequest, hostedBy, isRunningObserver, planDecommission } from "./plan.ts";
+import {
+  type DecommissionRequest,
+  decommissionSubject,
+  hostedBy,
+  isRunningObserver,
+  planDecommission,
+} from "./plan.ts";
 
 export interface DecommissionOptions extends DecommissionRequest, ExecuteMovesOptions {
   /** Stops the empty node. Default: the operator does. */
@@ -28,11 +35,19 @@ export const CORDON_KEY = "cordoned.log.dirs";
 const CORDON_TIMEOUT_MS = 10_000;
 const STOP_POLL_MS = 1000;
 
+/** Throws OperationCancelled if another client cancels the run, or takes it over. */
 export function executeDecommission(
   context: OperationContext,
   options: DecommissionOptions,
 ): Promise<DecommissionResult> {
-  return new Decommission(context, options).run();
+  const { id, throttleBytesPerSecond } = options;
+  const intent = { ...decommissionSubject(id), throttleBytesPerSecond };
+  return withIntent(context, intent, (running) => new Decommission(running, options).run());
+}
+
+export async function uncordon({ admin }: Cluster, id: number): Promise<void> {
+  const change = { type: "broker", name: `${id}`, unset: [CORDON_KEY] } as const;
+  unwrap((await admin.alterConfigs([change])).get(change));
 }
 
 class Decommission {
@@ -40,6 +55,7 @@ class Decommission {
   readonly #options: DecommissionOptions;
   readonly #id: number;
   readonly #result = { movedPartitions: 0, isVoteRemoved: false, isUnregistered: false };
+  #wasCordoned = false;
 
   constructor(context: OperationContext, options: DecommissionOptions) {
     this.#context = context;
@@ -54,7 +70,9 @@ class Decommission {
       clusterNodes(first).find(({ id }) => id === this.#id) ??
       (isRunningObserver(first, this.#id) ? observer : undefined);
     const broker = brokerOf(first, this.#id);
-    if (broker?.state === "live" && !broker.isCordoned) await this.#cordon();
+    if (broker?.state === "live" && !broker.isCordoned) {
+      await undoIfCancelled(this.#cordon(), () => uncordon(this.#context.cluster, this.#id));
+    }
     await this.#drain();
     await this.#removeVote();
     if (node?.isBroker === true) {
@@ -64,6 +82,7 @@ class Decommission {
       await this.#removeVote();
       await this.#unregister();
     } else if (node?.isUp === true) {
+      await this.#checkIntent();
       if (this.#options.stop === undefined) this.#step(`Controller ${node.id} can now be stopped`);
       else await this.#options.stop(node);
     }
@@ -83,6 +102,7 @@ class Decommission {
     const snapshot = await waitForSnapshot(this.#context, (one) =>
       isCordoned(one) || cluster.clock.monotonic() >= deadlineMs ? undefined : "No cordon yet",
     );
+    this.#checkCordon(snapshot);
     if (isCordoned(snapshot)) return this.#step(`Cordoned broker ${this.#id}`);
     const message =
       `Broker ${this.#id} is not cordoned, which needs metadata.version 4.3. New partitions may ` +
@@ -118,9 +138,26 @@ class Decommission {
 
   /** The cluster may have changed since the plan was shown. Some obstacles pass within seconds. */
   #snapshotWithoutObstacles(): Promise<ClusterSnapshot> {
-    const obstacle = (snapshot: ClusterSnapshot): string | undefined =>
-      planDecommission(snapshot, this.#options).obstacles[0];
+    const obstacle = (snapshot: ClusterSnapshot): string | undefined => {
+      this.#checkCordon(snapshot);
+      return planDecommission(snapshot, this.#options).obstacles[0];
+    };
     return waitForSnapshot(this.#context, obstacle, { withSizes: true });
+  }
+
+  /** Removing the cordon is a cancellation too, and the only one that Kafka can show. */
+  #checkCordon(snapshot: ClusterSnapshot): void {
+    const broker = brokerOf(snapshot, this.#id);
+    if (broker?.state !== "live" || !broker.logDirs.some(({ isOnline }) => isOnline)) return;
+    if (this.#wasCordoned && !broker.isCordoned) {
+      throw new OperationCancelled(decommissionSubject(this.#id));
+    }
+    this.#wasCordoned = broker.isCordoned;
+  }
+
+  /** Precedes each step that a cancellation does not undo, since a snapshot takes time. */
+  async #checkIntent(): Promise<void> {
+    await waitUntil(this.#context, async () => true);
   }
 
   async #removeVote(): Promise<void> {
@@ -128,6 +165,7 @@ class Decommission {
     const voter = voterOf(snapshot, this.#id);
     if (voter === undefined || snapshot.quorum?.isDynamic !== true) return;
     const { id, directoryId } = voter;
+    await this.#checkIntent();
     await this.#context.cluster.admin
       .removeVoter({ id, directoryId })
       .catch(unless("VOTER_NOT_FOUND"));
@@ -146,19 +184,22 @@ class Decommission {
     );
     if (isStopped(snapshot)) return;
     const { stop } = this.#options;
+    await this.#checkIntent();
     if (stop === undefined) this.#step(`Stop node ${id} now. Waiting until it has stopped`);
     else {
       this.#step(`Stopping node ${id}`);
       await stop(node);
     }
-    await waitForSnapshot(this.#context, (one) => (isStopped(one) ? undefined : "Still running"), {
-      timeoutMs: Infinity,
-      everyMs: STOP_POLL_MS,
-    });
+    const pending = (one: ClusterSnapshot): string | undefined => {
+      this.#checkCordon(one);
+      return isStopped(one) ? undefined : "Still running";
+    };
+    await waitForSnapshot(this.#context, pending, { timeoutMs: Infinity, everyMs: STOP_POLL_MS });
   }
 
   async #unregister(): Promise<void> {
     const id = this.#id;
+    await this.#checkIntent();
     await this.#context.cluster.admin
       .unregisterBroker(id)
       .catch(unless("BROKER_ID_NOT_REGISTERED"));

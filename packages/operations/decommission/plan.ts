@@ -8,6 +8,13 @@ import { permissionObstacles } from "../assessment/permissions.ts";
 import { movePermissions, planDrain } from "../balance/plan.ts";
 import { healthyVoters, NO_ACTIVE_CONTROLLER } from "../health/can_stop.ts";
 import { voterRemovalObstacle } from "../health/voter_removal.ts";
+import {
+  hasSubject,
+  type IntentSubject,
+  intentAssumptions,
+  type RecordedIntent,
+  readIntents,
+} from "../intent.ts";
 import { type OperationPlan, type PreviewOptions, withMissingPermissions } from "../operation.ts";
 import {
   brokerOf,
@@ -54,15 +61,37 @@ export function hostedBy({ partitions }: ClusterSnapshot, id: number): Partition
   return partitions.filter(({ replicas }) => replicas.includes(id));
 }
 
+export function decommissionSubject(id: number): IntentSubject {
+  return { kind: "decommission", target: `${id}` };
+}
+
+export async function readDecommissionIntents(
+  cluster: Cluster,
+  id: number,
+): Promise<RecordedIntent[]> {
+  return (await readIntents(cluster)).filter(hasSubject(decommissionSubject(id)));
+}
+
 /** Also checks the user's permissions, so that a run does not fail after it has set the cordon. */
 export async function checkedDecommissionPlan(
   cluster: Cluster,
   snapshot: ClusterSnapshot,
   request: DecommissionRequest & PreviewOptions,
 ): Promise<DecommissionPlan> {
-  const plan = planDecommission(snapshot, request);
+  const { id } = request;
+  const planned = planDecommission(snapshot, request);
+  const intents = await readDecommissionIntents(cluster, id);
+  const takeover =
+    intents.length === 0 ? [] : [`Take over the unfinished decommission of node ${id}`];
+  const broker = brokerOf(snapshot, id);
+  // The id may have been given to another machine.
+  const assumptions = {
+    [`the address of broker ${id}`]: broker ? `${broker.host}:${broker.port}` : "none",
+    [`the directory id of voter ${id}`]: voterOf(snapshot, id)?.directoryId ?? "none",
+    ...intentAssumptions(intents),
+  };
+  const plan = { ...planned, steps: [...takeover, ...planned.steps], assumptions };
   if (plan.steps.length === 0) return plan;
-  const broker = brokerOf(snapshot, request.id);
   const cordons = broker?.state === "live" && !broker.isCordoned;
   const missing = await permissionObstacles(cluster, [
     ...movePermissions(plan.moves, snapshot.partitions),

@@ -40,18 +40,23 @@ export async function readPositions(admin: Admin, group: TypedGroup): Promise<Gr
   });
 }
 
-/** Adds the other partitions of the group's topics, which may have unread records. */
+/**
+ * Adds the other partitions of the group's topics, which may have unread records. `subscribed` has
+ * further topics of the group.
+ */
 export function withUncommitted(
   positions: readonly GroupPosition[],
   topics: ReadonlyMap<string, TopicView>,
+  subscribed: Iterable<string> = [],
 ): GroupPosition[] {
   const committed = new Set(positions.map(keyOf));
-  const all = [...new Set(positions.map(({ topic }) => topic))].flatMap((topic) =>
-    (topics.get(topic)?.partitions ?? []).map(({ partition }) => ({
-      topic,
-      partition,
-      offset: null,
-    })),
+  const all = [...new Set([...positions.map(({ topic }) => topic), ...subscribed])].flatMap(
+    (topic) =>
+      (topics.get(topic)?.partitions ?? []).map(({ partition }) => ({
+        topic,
+        partition,
+        offset: null,
+      })),
   );
   return [...positions, ...all.filter((one) => !committed.has(keyOf(one)))];
 }

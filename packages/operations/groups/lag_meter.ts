@@ -16,6 +16,8 @@ export interface GroupRow extends Omit<CommittedGroup, "progress">, LagTrend {
   readonly topics: readonly string[];
   /** Records behind the end. A partition in which only transaction markers follow counts as 0. */
   readonly lag: number | null;
+  /** The sum of the offsets that are committed beyond the ends of logs. */
+  readonly offsetsBeyondEnd: number;
   /** The age of the oldest record that the group has not committed. */
   readonly lagSeconds: number | null;
   /** False if some partitions are unreadable or have records but no offset: lags may be higher. */
@@ -85,14 +87,23 @@ export class GroupLagMeter {
     const lag = known.reduce((sum, one) => sum + (one.lag ?? 0), 0);
     const position = known.reduce((sum, one) => sum + (one.nextOffset ?? 0), 0);
     const ages = known.filter((one) => lag === 0 || one.lag).flatMap(({ lagMs }) => lagMs ?? []);
+    const trend = this.#trends.add(group.groupId, {
+      atMs,
+      partitions: known.length,
+      position,
+      lag,
+    });
     return {
       ...group,
       topics: [...new Set(all.map(({ topic }) => topic))].sort(),
       lag: known.length > 0 ? lag : null,
+      offsetsBeyondEnd: known.reduce((sum, one) => sum - Math.min(0, one.offsetLag ?? 0), 0),
       lagSeconds: ages.length > 0 ? ages.reduce((a, b) => Math.max(a, b)) / 1000 : null,
       isComplete:
         progress !== undefined && all.every((one) => one.lagMs !== null || one.endOffset === 0),
-      ...this.#trends.add(group.groupId, { atMs, partitions: known.length, position, lag }),
+      ...trend,
+      // Without members, a lag falls by a reset or by retention, which predicts nothing.
+      catchUpSeconds: group.state === "Empty" ? null : trend.catchUpSeconds,
     };
   }
 }

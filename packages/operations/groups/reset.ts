@@ -1,4 +1,4 @@
-// Plans an offset reset for a group of any type. `writeGroupOffsets` executes the plan.
+// Plans an offset reset for a group of any type. `executeReset` executes the plan.
 
 import { byPartition, keyOf, type TopicPartition } from "@odradek/base";
 import {
@@ -7,13 +7,14 @@ import {
   type Cluster,
   type GroupOffset,
   OFFSET_TIMES,
+  type TopicView,
   unwrap,
 } from "@odradek/client";
 import { chunks } from "../diagnosis/collect/lines.ts";
 import { OperationFailed } from "../operation.ts";
 import { placeName } from "../texts.ts";
 import { loadTopics } from "../topic_metadata.ts";
-import { describeAnyGroup, kindOf, readPositions, type TypedGroup } from "./kinds.ts";
+import { kindOf, readPositions, type TypedGroup, withUncommitted } from "./kinds.ts";
 import type { GroupPosition } from "./lag.ts";
 import { lookUpOffsets } from "./log_offsets.ts";
 import { consumedTopics, partitionsIn, sourceTopics, type TopicScope } from "./topics.ts";
@@ -24,7 +25,10 @@ type AbsoluteTarget = number | "earliest" | "latest" | { readonly timestamp: num
 type RelativeTarget = "current" | { readonly shift: number };
 export type ResetTarget = AbsoluteTarget | RelativeTarget;
 
-/** The default of `topics` is the group's partitions, in a streams group those of input topics. */
+/**
+ * The default of `topics` is every partition of the group's topics, in a streams group of its input
+ * topics. A relative target then applies only to the partitions in which the group has a position.
+ */
 export type GroupReset =
   | { readonly to: ResetTarget; readonly topics?: readonly TopicScope[] | undefined }
   | { readonly offsets: readonly GroupOffset[] };
@@ -38,20 +42,13 @@ export interface ResolvedReset extends TopicPartition {
   readonly offset: number;
   /** Null if the target is a time after the last record. */
   readonly requested: number | null;
+  readonly startOffset: number;
   readonly endOffset: number;
 }
 
 const PARTITIONS_PER_REQUEST = 10_000;
 /** The time that a broker gets to learn of a new topic or partition. */
 const NEW_PARTITION_TIMEOUT_MS = 5000;
-
-/** The group's state if it prevents a reset. A missing group can be reset, which creates it. */
-export async function activeStateOf(admin: Admin, group: TypedGroup): Promise<string | undefined> {
-  const outcome = await describeAnyGroup(admin, group);
-  if (outcome instanceof BrokerRefused && outcome.error === "GROUP_ID_NOT_FOUND") return undefined;
-  const { state } = unwrap(outcome);
-  return state === "Empty" || state === "Dead" ? undefined : state;
-}
 
 /** The new offsets, sorted by topic and partition. Throws OperationFailed or BrokerRefused. */
 export async function planGroupReset(
@@ -61,13 +58,13 @@ export async function planGroupReset(
 ): Promise<ResolvedReset[]> {
   const { admin } = cluster;
   if (kindOf(group) !== "streams")
-    return await resolve(cluster, await requestsOf(admin, group, reset));
+    return await resolve(cluster, await requestsOf(admin, { group }, reset));
   const { groupId } = group;
   const streams = unwrap((await admin.describeStreamsGroups([groupId])).get(groupId));
   const consumed = new Set(consumedTopics(streams));
   // Rewinding a repartition topic together with its input would process its records twice.
   const inputs = "to" in reset && reset.topics === undefined ? sourceTopics(streams) : undefined;
-  const requests = (await requestsOf(admin, group, reset)).filter(
+  const requests = (await requestsOf(admin, { group, inputs }, reset)).filter(
     ({ topic }) => inputs?.has(topic) ?? true,
   );
   const foreign = requests.find(({ topic }) => !consumed.has(topic));
@@ -79,7 +76,7 @@ export async function planGroupReset(
 
 async function requestsOf(
   admin: Admin,
-  group: TypedGroup,
+  { group, inputs }: { readonly group: TypedGroup; readonly inputs?: Set<string> | undefined },
   reset: GroupReset,
 ): Promise<ResetRequest[]> {
   if ("offsets" in reset) {
@@ -89,10 +86,28 @@ async function requestsOf(
   const isRelative = to === "current" || (typeof to === "object" && "shift" in to);
   const positions = isRelative || topics === undefined ? await readPositions(admin, group) : [];
   const current = new Map(positions.map((one) => [keyOf(one), one]));
-  return (topics === undefined ? positions : await partitionsIn(admin, topics)).map((one) => ({
+  const known = async () =>
+    isRelative ? positions : await allPartitions(admin, positions, inputs);
+  return (await (topics === undefined ? known() : partitionsIn(admin, topics))).map((one) => ({
     ...one,
     to: isRelative ? relativeTo(current.get(keyOf(one)) ?? { ...one, offset: null }, to) : to,
   }));
+}
+
+/** A partition without an offset would otherwise start wherever `auto.offset.reset` says. */
+async function allPartitions(
+  admin: Admin,
+  positions: readonly GroupPosition[],
+  inputs: Iterable<string> = [],
+): Promise<GroupPosition[]> {
+  const names = new Set([...positions.map(({ topic }) => topic), ...inputs]);
+  const topics = new Map<string, TopicView>();
+  for (const [topic, outcome] of await admin.describeTopics([...names])) {
+    const isMissing =
+      outcome instanceof BrokerRefused && outcome.error === "UNKNOWN_TOPIC_OR_PARTITION";
+    if (!isMissing) topics.set(topic, unwrap(outcome));
+  }
+  return withUncommitted(positions, topics, names);
 }
 
 function relativeTo(position: GroupPosition, to: RelativeTarget): AbsoluteTarget {
@@ -161,6 +176,6 @@ async function resolveBatch(
     if (typeof to === "object") requested = atTime < 0 ? null : Math.min(atTime, latest);
     else requested = typeof to === "number" ? to : { earliest, latest }[to];
     const offset = Math.min(Math.max(requested ?? latest, earliest), latest);
-    return { topic, partition, offset, requested, endOffset: latest };
+    return { topic, partition, offset, requested, startOffset: earliest, endOffset: latest };
   });
 }

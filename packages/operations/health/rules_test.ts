@@ -440,6 +440,8 @@ const CASES: readonly RuleCase[] = [
             // Only controllers join the quorum.
             { name: "controller.quorum.auto.join.enable", value: `${i < 1}`, source: "file" },
             { name: "odradek.audit.log.dir", value: `/audit/${i}`, source: "file" },
+            // A decommission is in progress.
+            { name: "cordoned.log.dirs", value: i < 2 ? "" : "*", source: "file" },
             { name: "odradek.console.listener", value: `:${9480 + i}`, source: "file" },
           ],
         ]),

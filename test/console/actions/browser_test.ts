@@ -3,6 +3,7 @@
 // SCREENSHOTS names a folder that receives each checked view in both themes.
 // Runs in test:full.
 
+import type { Route } from "playwright-core";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { pushMetrics } from "../../harness/client_metrics.ts";
@@ -104,14 +105,60 @@ test("a deserializer is chosen, and a republished record keeps its unedited byte
 test("the reset of one partition skips one record", async () => {
   await user.visit("/groups?id=billing");
   await user.open("Reset orders-1");
-  await user.sees("Skips 1 record");
+  await user.sees("Skips 1 record", "ord-3");
   await user.execute("reset-partition");
   const offsets = await user.cluster.admin.listGroupOffsets("billing");
   assert.equal(
     offsets.map(({ offset }) => offset),
     [1, 2],
   );
-  await user.isAudited("--topic orders:1 --shift-by=1");
+  await user.isAudited("--topic orders:1 --to-offset 2");
+});
+
+/** Lets the node handle the next request of a route, and drops its response. */
+async function loseNextResponse(name: string): Promise<void> {
+  const drop = (route: Route) => route.fetch().then(() => route.abort());
+  await user.page.route(`**/api/${name}`, drop, { times: 1 });
+  await user.page.locator("dialog button[type=submit]").click();
+  await user.sees("The response was lost, so the change may have run");
+}
+
+test("a skip and a produce whose responses are lost run once", async () => {
+  await user.createTopic("once", [
+    { partition: 0, value: "a" },
+    { partition: 0, value: "b" },
+  ]);
+  await user.cluster.admin.alterGroupOffsets("once", [{ topic: "once", partition: 0, offset: 0 }]);
+  await user.visit("/groups?id=once");
+  await user.open("Reset once-0");
+  await user.sees("Skips 1 record");
+  await loseNextResponse("tasks.start");
+  await user.execute("lost-response");
+  assert.is((await user.cluster.admin.listGroupOffsets("once"))[0]?.offset, 1);
+  await user.visit("/topics/once");
+  for (const offset of [0, 1]) {
+    await user.open("Produce", { Value: "same", Partition: "1" });
+    await loseNextResponse("records.produce");
+    await user.submit();
+    await user.sees(`Produced to partition 1 at offset ${offset}`);
+  }
+});
+
+test("the confirmation of an assessed change ends with its topic", async () => {
+  const create = () => user.createTopic("again", [{ key: "k", value: "v" }], "compact");
+  await create();
+  await user.visit("/topics/again");
+  await user.open("Produce", { "Key": "k", "Value format": "null" });
+  const submit = user.page.locator("dialog button[type=submit]");
+  await submit.click();
+  await user.page.getByLabel("Proceed anyway").check();
+  await user.cluster.admin.deleteTopics(["again"]);
+  await create();
+  await submit.click();
+  await user.sees("The cluster has changed since the preview");
+  await user.page.getByLabel("Proceed anyway").click();
+  await user.submit();
+  await user.sees(/^Produced to partition \d at offset 1$/);
 });
 
 test("a plan that arrives just after a field has changed is discarded", async () => {

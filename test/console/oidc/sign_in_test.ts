@@ -79,7 +79,7 @@ test("a user returns to a deep link, has the principal's ACLs, and signs out", a
   assert.equal(await page.locator("tbody .name").allInnerTexts(), ["orders"]);
   assert.is((await post("records.browse", { topic: "orders", order: "newest" })).status(), 200);
   assert.is((await post("records.browse", { topic: "salaries", order: "newest" })).status(), 403);
-  assert.is((await post("topics.delete", { topic: "orders" })).status(), 403);
+  assert.is((await post("topics.addPartitions", { topic: "orders", partitions: 9 })).status(), 403);
   const cookies = (await page.context().cookies()).filter(({ domain }) => domain === "127.0.0.1");
   assert.equal(
     cookies.map((one) => [one.path, one.httpOnly, one.sameSite]),

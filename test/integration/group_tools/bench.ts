@@ -33,9 +33,9 @@ export class ToolsBench {
   }
 
   /** Both partitions of `in` have 5 records. */
-  static async start(): Promise<ToolsBench> {
+  static async start(config = {}): Promise<ToolsBench> {
     const topics = [{ name: "in", partitions: 2 }, "out"];
-    const bench = new ToolsBench(await startBroker({ topics, config: CONFIG }));
+    const bench = new ToolsBench(await startBroker({ topics, config: { ...CONFIG, ...config } }));
     await using producer = bench.cluster.producer();
     const partitions = Array.from({ length: 10 }, (_, i) => i % 2);
     await Promise.all(

@@ -2,10 +2,6 @@
 // Runs in test:full.
 
 import { type Clock, systemClock } from "@odradek/base";
-import { SessionPlans } from "@odradek/console/server/plans";
-import { ClusterReadings } from "@odradek/console/server/readings/cluster_readings";
-import { GroupReadings } from "@odradek/console/server/readings/group_readings";
-import type { RouteContext } from "@odradek/console/server/route";
 import { ROUTES } from "@odradek/console/server/routes/mod";
 import { groupSteps } from "@odradek/operations/diagnosis/collect/group_steps";
 import { reachCluster } from "@odradek/operations/diagnosis/collect/live_cluster";
@@ -20,6 +16,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { until } from "../../harness/wait.ts";
 import { ToolsBench } from "./bench.ts";
+import { consoleOf } from "./console_context.ts";
 import { ConsumerMember } from "./members.ts";
 
 const test = suite("views of a group");
@@ -37,14 +34,6 @@ const MODES = [
   ["offset", 99, [5, 5]],
   ["shift", -3, [0, 1]],
 ] as const;
-
-/** The routes for groups use only these parts of a session. */
-function consoleOf({ cluster }: ToolsBench): RouteContext {
-  const session = { plans: new SessionPlans(cluster) };
-  const options = { connectionFlags: [] as readonly string[] };
-  const [readings, groupReadings] = [new ClusterReadings(cluster), new GroupReadings(cluster)];
-  return { cluster, readings, groupReadings, session, options } as RouteContext;
-}
 
 async function dryRun(b: ToolsBench, command: string): Promise<string[]> {
   const text = await b.run(command.replace(/^odradek (.*) --execute$/, "$1 --dry-run --export"));

@@ -70,7 +70,7 @@ test("offsets are reset and deleted only when the group is empty", async () => {
   assert.match(await b.run(remove), /GROUP_SUBSCRIBED_TO_TOPIC.*exit 1/s);
   await member.leave();
   await b.run(reset);
-  assert.equal(await b.offsets("g"), ["in-0=5"]);
+  assert.equal(await b.offsets("g"), ["in-0=5", "in-1=5"]);
   assert.not.match(await b.run(remove), "exit");
   assert.equal(await b.offsets("g"), []);
 });

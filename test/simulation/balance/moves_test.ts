@@ -6,7 +6,13 @@ import { unwrap } from "@odradek/client";
 import { striped } from "@odradek/metadata/testing/balancing";
 import { cancelMoves, executeMoves } from "@odradek/operations/balance/execute";
 import { planDrain } from "@odradek/operations/balance/plan";
-import { executeRebalance, readRebalancePlan } from "@odradek/operations/balance/rebalance";
+import {
+  executeCancel,
+  executeRebalance,
+  readCancelPlan,
+  readRebalancePlan,
+} from "@odradek/operations/balance/rebalance";
+import { readIntents } from "@odradek/operations/intent";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { CONTROLLER } from "../scenarios/scripted_cluster.ts";
@@ -125,6 +131,36 @@ test("a run stops when another client cancels its move", async () => {
   );
   assert.match(await nodes.run(outcome), /the reassignment was cancelled; .*another one was/);
   assert.equal(await nodes.throttles(ALL), []);
+});
+
+// Fast moves leave most of each round without a reassignment to cancel.
+for (const [delayMs, options] of [
+  [0, {}],
+  [2100, {}],
+  [3000, SLOW],
+] as const) {
+  test(`a cancellation after ${delayMs} ms ends a run of another client`, async () => {
+    const nodes = await grownCluster(4);
+    const outcome = messageOf(executeRebalance(nodes.context(), await planOf(nodes), options));
+    await nodes.until("it is recorded", async () => (await readIntents(nodes.cluster)).length > 0);
+    await nodes.pass(delayMs);
+    const plan = await nodes.run(readCancelPlan(nodes.context()));
+    assert.is(plan.steps[0], "End the balance of the cluster");
+    await nodes.run(executeCancel(nodes.context(), plan));
+    assert.is(await nodes.run(outcome), "The balance of the cluster was cancelled");
+    assert.equal((await nodes.run(readCancelPlan(nodes.context()))).steps, []);
+    assert.equal(await nodes.throttles(ALL), []);
+    assert.ok((await planOf(nodes)).moves.length > 0, "the remaining moves have not started");
+  });
+}
+
+test("a second run takes over from one that is still running", async () => {
+  const nodes = await grownCluster(2);
+  const first = messageOf(executeRebalance(nodes.context(), await planOf(nodes), SLOW));
+  await nodes.pass(3000);
+  await nodes.run(executeRebalance(nodes.context(), await planOf(nodes), {}));
+  assert.match(await nodes.run(first), "was taken over by another run");
+  await expectBalanced(nodes);
 });
 
 test("a run waits for a destination that restarts, and ends if it stays down", async () => {

@@ -2,8 +2,8 @@
 // Runs in test:full.
 
 import { unwrap } from "@odradek/client";
-import { executeCancel, planCancel } from "@odradek/operations/decommission/cancel";
-import { executeDecommission } from "@odradek/operations/decommission/execute";
+import { executeCancel, planCancel, readCancelPlan } from "@odradek/operations/decommission/cancel";
+import { executeDecommission, uncordon } from "@odradek/operations/decommission/execute";
 import { hostedBy, planDecommission } from "@odradek/operations/decommission/plan";
 import { brokerOf } from "@odradek/operations/snapshot/snapshot";
 import { suite } from "uvu";
@@ -138,6 +138,34 @@ test("a cancelled decommission leaves the broker in service", async () => {
   assert.is(snapshot.quorum?.voters.length, 4);
   await nodes.verifyRecords();
 });
+
+const WITHDRAWALS = {
+  "a cancellation": async (nodes: OperatedCluster) =>
+    executeCancel(nodes.context(), await readCancelPlan(nodes.context(), 4)),
+  "the removal of the cordon": (nodes: OperatedCluster) => uncordon(nodes.client, 4),
+};
+for (const [moment, withdrawal] of [
+  ["Cordoned", "a cancellation"],
+  ["Stop node", "a cancellation"],
+  ["Stop node", "the removal of the cordon"],
+] as const) {
+  test(`${withdrawal} after "${moment}" ends a run, and the broker stays`, async () => {
+    const nodes = await OperatedCluster.start(FOUR);
+    let log = "";
+    const context = {
+      ...nodes.context(),
+      report: (event: object) => (log += JSON.stringify(event)),
+    };
+    const outcome = executeDecommission(context, { id: 4 }).then(String, String);
+    await nodes.untilSnapshot(moment, () => log.includes(moment));
+    await nodes.call<unknown>(WITHDRAWALS[withdrawal](nodes));
+    assert.match(await nodes.call(outcome), "The decommission of node 4 was cancelled");
+    assert.equal((await nodes.call(readCancelPlan(nodes.context(), 4))).steps, []);
+    await nodes.lose(4);
+    await nodes.pass(5000);
+    assert.is(brokerOf(await nodes.snapshot(), 4)?.state, "fenced");
+  });
+}
 
 test("the plan does not try to remove a voter of a static quorum", async () => {
   const nodes = await OperatedCluster.start({ ...FOUR, isStatic: true });

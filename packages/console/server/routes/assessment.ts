@@ -6,7 +6,12 @@ import { ACL_OPERATION_NAMES } from "@odradek/client/admin/security/acls";
 import { HttpError } from "@odradek/http";
 import { assessChange } from "@odradek/operations/assessment/assess";
 import { checkBrokerName } from "@odradek/operations/assessment/broker_name";
-import type { Consequence, ProposedChange } from "@odradek/operations/assessment/change";
+import type {
+  ChangeAssessment,
+  Consequence,
+  ProposedChange,
+} from "@odradek/operations/assessment/change";
+import { readTopicIds } from "@odradek/operations/assumptions";
 import type { Unknown } from "@odradek/operations/snapshot/unknown";
 import {
   flag,
@@ -115,6 +120,22 @@ export async function checkChange(
   return { warnings: consequences.map(({ message }) => message) };
 }
 
+/** What a confirmation covers. It omits the counts of records, which change on a busy cluster. */
+async function basisOf(
+  cluster: Cluster,
+  { alterConfig, writeRecord }: DialogChange,
+  { consequences, unknown }: ChangeAssessment,
+): Promise<string[]> {
+  const topic = alterConfig?.type === "topic" ? alterConfig.name : writeRecord?.topic;
+  return [
+    ...Object.values(await readTopicIds(cluster, topic === undefined ? [] : [topic])),
+    ...consequences.flatMap(
+      ({ kind, message, risks }) => risks ?? (kind === "data-loss" ? kind : message),
+    ),
+    ...unknown.map(({ message }) => message),
+  ];
+}
+
 const assess = route({
   input: CHANGE,
   needs: ({ writeRecord }) => (writeRecord ? [["Write", "topic", writeRecord.topic]] : []),
@@ -126,7 +147,8 @@ const assess = route({
     }
     const assessment = await assessChange(cluster, proposed(change), { isPreview: true });
     const { consequences, unknown, ...rest } = assessment;
-    return { ...rest, warnings: [...consequences, ...unknown].map(({ message }) => message) };
+    const warnings = [...consequences, ...unknown].map(({ message }) => message);
+    return { ...rest, warnings, basis: await basisOf(cluster, change, assessment) };
   },
 });
 

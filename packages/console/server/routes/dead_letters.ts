@@ -1,11 +1,15 @@
 // Summarizes the dead letters in a topic and resends them, like `odradek dead-letters`.
 
+import { hash } from "node:crypto";
+import type { Cluster } from "@odradek/client";
+import { type Assumptions, readTopicIds } from "@odradek/operations/assumptions";
 import { type Letter, skippedCallbacksText } from "@odradek/operations/dead_letters/letter";
 import { resendChosen } from "@odradek/operations/dead_letters/resend";
 import { ResendBatches } from "@odradek/operations/dead_letters/resend_batch";
 import { Resending, resentGroup } from "@odradek/operations/dead_letters/resending";
 import { storedLetters, stretchesOf } from "@odradek/operations/dead_letters/stored_letters";
-import type { OperationContext } from "@odradek/operations/operation";
+import { type OperationContext, OperationFailed } from "@odradek/operations/operation";
+import { placeName } from "@odradek/operations/texts";
 import { int32, integer, name, object, optional, type ParsedBy, text } from "../input.ts";
 import { commandLine, type RouteContext, route } from "../route.ts";
 import { previewOf } from "./operations.ts";
@@ -32,10 +36,21 @@ function chooser({ sourceTopic, sourcePartition, sourceOffset, reason = "" }: Ch
     letter.reason.includes(reason);
 }
 
+/** Another resend would change which letters are sent. */
+async function readAssumptions(cluster: Cluster, topic: string): Promise<Assumptions> {
+  const facts = { ...(await readTopicIds(cluster, [topic])) };
+  for (const one of await cluster.admin.listGroupOffsets(resentGroup(topic))) {
+    const digest = hash("sha256", one.metadata).slice(0, 8);
+    facts[`the resend position of ${placeName(one)}`] = `${one.offset} (${digest})`;
+  }
+  return facts;
+}
+
 async function countLetters(input: ChoiceInput, context: RouteContext) {
   const { cluster } = context;
   const { topic } = input;
   await topicNamed(context, topic);
+  const assumptions = await readAssumptions(cluster, topic);
   const ranges = await stretchesOf(cluster, topic);
   const batches = new ResendBatches(
     topic,
@@ -60,7 +75,8 @@ async function countLetters(input: ChoiceInput, context: RouteContext) {
   } finally {
     timer.cancel();
   }
-  return { ranges, ...counts, isPartial: signal.aborted || counts.pending.size > SOURCES_MAX };
+  const isPartial = signal.aborted || counts.pending.size > SOURCES_MAX;
+  return { ranges, assumptions, ...counts, isPartial };
 }
 
 function records(count: number): string {
@@ -86,7 +102,13 @@ const planResend = route({
       "--source-offset": input.sourceOffset,
       "--reason": input.reason,
     }).flatMap(([flag, value]) => (value === undefined ? [] : [flag, value]));
+    const sourceIds = () => readTopicIds(context.cluster, pending.keys());
+    const replan = async () => {
+      const assumptions = await readAssumptions(context.cluster, topic);
+      return { assumptions: { ...assumptions, ...(await sourceIds()) } };
+    };
     const plan = {
+      assumptions: { ...counts.assumptions, ...(await sourceIds()) },
       steps: Array.from(pending, ([source, count]) => `Resend ${records(count)} to ${source}`),
       warnings: [
         total > 0 && "Every group that consumes the source topic receives these records again",
@@ -105,10 +127,14 @@ const planResend = route({
       for await (const count of resendChosen(storedLetters(cluster, ranges, { signal }), options)) {
         report({ type: "step", message: `Resent ${(done += count)} of ${records(total)}` });
       }
+      if (done >= total) return;
+      const cause = "the others were deleted or resent since the preview";
+      throw new OperationFailed(`Resent ${done} of ${records(total)}: ${cause}`);
     };
     const words = ["dead-letters", "resend", "--topic", topic, ...flags, "--execute"];
     const command = commandLine(context.options, words);
-    return previewOf(plan, { title: `Resend dead letters of ${topic}`, command, run }, context);
+    const title = `Resend dead letters of ${topic}`;
+    return previewOf(plan, { title, command, replan, run }, context);
   },
 });
 

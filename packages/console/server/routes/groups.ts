@@ -2,6 +2,7 @@
 
 import { type Admin, type ListedGroup, unwrap } from "@odradek/client";
 import { HttpError } from "@odradek/http";
+import { executeGroupDeletion, planGroupDeletion } from "@odradek/operations/groups/deletion";
 import { fetchRecordTimes } from "@odradek/operations/groups/fetch_times";
 import {
   describeAnyGroup,
@@ -11,11 +12,14 @@ import {
 } from "@odradek/operations/groups/kinds";
 import { lagAt, withRecordAges } from "@odradek/operations/groups/lag";
 import { sampleLogRanges } from "@odradek/operations/groups/log_offsets";
+import { consumedTopics } from "@odradek/operations/groups/topics";
 import { readQueue } from "@odradek/operations/queues/status";
 import { name, object, oneOf, optional } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
+import type { PreparedTask } from "../plans.ts";
 import type { GroupWithTrend } from "../readings/group_readings.ts";
-import { type NeededAcl, type RouteContext, route } from "../route.ts";
+import { commandLine, type NeededAcl, type RouteContext, route } from "../route.ts";
+import { previewOf } from "./operations.ts";
 
 const LAG_WAIT_MS = 500;
 const TOPICS_SHOWN = 3;
@@ -24,6 +28,7 @@ const TIMESTAMP_BYTES_MAX = 4 << 20;
 const UNMEASURED = {
   topics: [],
   lag: null,
+  offsetsBeyondEnd: 0,
   lagSeconds: null,
   lagRate: null,
   consumeRate: null,
@@ -84,7 +89,12 @@ async function membersOf(admin: Admin, listed: ListedGroup) {
           );
     return { memberId, clientId, host, assignment: assignmentText(assigned) };
   });
-  return { coordinator: group.coordinator.id, members };
+  // A consumer that fails on its first record has an assignment, but no offsets.
+  const subscribed =
+    "subtopologies" in group
+      ? consumedTopics(group)
+      : group.members.flatMap(({ assignment }) => assignment.map(({ topic }) => topic));
+  return { coordinator: group.coordinator.id, members, subscribed: new Set(subscribed) };
 }
 
 const listGroups = route({
@@ -112,14 +122,22 @@ const describeGroup = route({
   needs: needsDescribe,
   async run({ groupId }, context) {
     const group = await groupNamed(context, groupId);
-    const [{ coordinator, members }, lags] = await Promise.all([
+    const [{ coordinator, members, subscribed }, lags] = await Promise.all([
       membersOf(context.cluster.admin, group),
       context.groupReadings.lags.within(LAG_WAIT_MS),
     ]);
     const measured = { ...UNMEASURED, ...lags?.get(groupId), ...group };
     const shown = members.slice(0, MEMBERS_MAX);
     const unknown = await context.readings.unknown();
-    return { ...measured, unknown, coordinator, members: shown, memberCount: members.length };
+    const topics = [...subscribed.union(new Set(measured.topics))].sort();
+    return {
+      ...measured,
+      topics,
+      unknown,
+      coordinator,
+      members: shown,
+      memberCount: members.length,
+    };
   },
 });
 
@@ -132,7 +150,8 @@ const listOffsets = route({
     const committed = await readPositions(cluster.admin, group);
     const topics = await readings.topics.get();
     const byName = new Map(topics.map((one) => [one.name, one]));
-    const offsets = kindOf(group) === "share" ? committed : withUncommitted(committed, byName);
+    const { subscribed } = await membersOf(cluster.admin, group);
+    const offsets = withUncommitted(committed, byName, subscribed);
     const ranges = await sampleLogRanges(cluster, offsets, { topics });
     const all = offsets.map((one) => lagAt(one, ranges));
     const page = pageOf(all, paging, ({ topic, partition }) => [`${topic}-${partition}`]);
@@ -141,8 +160,12 @@ const listOffsets = route({
       (some) => fetchRecordTimes(cluster, some, TIMESTAMP_BYTES_MAX),
       cluster.clock,
     );
-    const rows = aged.flat().map(({ topic, partition, offset, endOffset, lag, lagMs }) => {
-      return { topic, partition, offset, endOffset, lag, lagSeconds: lagMs && lagMs / 1000 };
+    const rows = aged.flat().map(({ topic, partition, offset, endOffset, ...one }) => {
+      // Beyond the end of the log, the lag is negative, as in the output of `odradek groups`.
+      const isBeyondEnd = (one.offsetLag ?? 0) < 0;
+      const lag = isBeyondEnd ? one.offsetLag : one.lag;
+      const lagSeconds = isBeyondEnd ? null : one.lagMs && one.lagMs / 1000;
+      return { topic, partition, offset, endOffset, lag, lagSeconds };
     });
     return { ...page, rows, unknown: await readings.unknown() };
   },
@@ -154,12 +177,25 @@ const describeQueue = route({
   run: ({ groupId }, { cluster }) => readQueue(cluster, groupId),
 });
 
-const deleteGroup = route({
+const COMMANDS = { consumer: "groups", share: "share-groups", streams: "streams-groups" };
+
+const planDeletion = route({
   input: object({ groupId: name }),
   needs: ({ groupId }) => [["Delete", "group", groupId]],
-  change: ({ groupId }) => `delete group ${groupId}`,
-  async run({ groupId }, { cluster }) {
-    unwrap((await cluster.admin.deleteGroups([groupId])).get(groupId));
+  async run({ groupId }, context) {
+    context.groupReadings.groups.invalidate();
+    const group = await groupNamed(context, groupId);
+    const replan = () => planGroupDeletion(context.cluster, group);
+    const plan = await replan();
+    const words = [COMMANDS[kindOf(group)], "--delete", "--group", groupId];
+    const task: PreparedTask = {
+      title: `Delete group ${groupId}`,
+      command: commandLine(context.options, words),
+      resources: [{ type: "Group", name: groupId }],
+      replan,
+      run: (running) => executeGroupDeletion(running, plan),
+    };
+    return previewOf(plan, task, context);
   },
 });
 
@@ -168,5 +204,5 @@ export const GROUP_ROUTES = {
   "groups.describe": describeGroup,
   "groups.offsets": listOffsets,
   "groups.queue": describeQueue,
-  "groups.delete": deleteGroup,
+  "groups.planDeletion": planDeletion,
 };

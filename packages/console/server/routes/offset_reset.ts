@@ -2,27 +2,44 @@
 
 import { keyOf } from "@odradek/base";
 import { HttpError } from "@odradek/http";
-import { kindOf, readPositions, writeGroupOffsets } from "@odradek/operations/groups/kinds";
+import { executeReset, plannedReset, recheckReset } from "@odradek/operations/groups/execute_reset";
+import { kindOf, withUncommitted } from "@odradek/operations/groups/kinds";
 import type { GroupPosition } from "@odradek/operations/groups/lag";
-import { activeStateOf, planGroupReset, type ResetTarget } from "@odradek/operations/groups/reset";
-import type { TopicScope } from "@odradek/operations/groups/topics";
-import type { OperationContext } from "@odradek/operations/operation";
-import { int32, integer, name, object, oneOf, optional, type ParsedBy } from "../input.ts";
+import { planGroupReset, type ResetTarget } from "@odradek/operations/groups/reset";
+import {
+  type LogReading,
+  readNextRecord,
+  readResetEffects,
+} from "@odradek/operations/groups/reset_effects";
+import {
+  activeGroupObstacles,
+  type GroupState,
+  readGroupState,
+} from "@odradek/operations/groups/state";
+import { checkPartition, type TopicScope } from "@odradek/operations/groups/topics";
+import { counted, placeName } from "@odradek/operations/texts";
+import { flag, int32, integer, name, object, oneOf, optional, type ParsedBy } from "../input.ts";
+import type { PreparedTask } from "../plans.ts";
+import { type RecordView, recordView, truncated } from "../records/view.ts";
 import { commandLine, type RouteContext, route } from "../route.ts";
 import { groupNamed } from "./groups.ts";
 import { previewOf } from "./operations.ts";
 import { topicNamed } from "./topics.ts";
 
 const ROWS_MAX = 200;
+const SHOWN_CHARACTERS_MAX = 400;
 /** The last time that a Date can represent. */
 const TIME_MS_MAX = 8.64e15;
 const RESET = object({
   groupId: name,
   topic: optional(name),
   partition: optional(int32),
-  to: oneOf(["earliest", "latest", "time", "offset", "shift"]),
-  /** Epoch ms, an offset, or a number of records. */
+  /** "skip" moves one partition past the next record that its consumer receives. */
+  to: oneOf(["earliest", "latest", "time", "offset", "shift", "skip"]),
+  /** Epoch ms, an offset, or a number of offsets. */
   value: optional(integer(-TIME_MS_MAX, TIME_MS_MAX)),
+  /** Whether the consumers have `isolation.level=read_uncommitted`. */
+  readsAborted: optional(flag),
 });
 type ResetInput = ParsedBy<typeof RESET>;
 
@@ -32,11 +49,59 @@ const COMMANDS = {
   streams: ["streams-groups", "--input-topic", "--all-input-topics"],
 } as const;
 
-/** The target, followed by the flags that select it. */
-function targetOf({ to, value = 0 }: ResetInput): [ResetTarget, ...(string | number)[]] {
-  if (to === "time") return [{ timestamp: value }, "--to-datetime", new Date(value).toISOString()];
-  if (to === "shift") return [{ shift: value }, `--shift-by=${value}`];
-  return to === "offset" ? [value, "--to-offset", value] : [to, `--to-${to}`];
+interface Target {
+  readonly to: ResetTarget;
+  readonly flags: readonly (string | number)[];
+  /** The record of a skip. */
+  readonly record?: RecordView;
+  readonly warnings?: readonly string[];
+}
+
+function logReading({ readsAborted }: ResetInput, { cluster, signal }: RouteContext): LogReading {
+  return { cluster, signal, isolationLevel: readsAborted ? "read_uncommitted" : "read_committed" };
+}
+
+async function targetOf(
+  input: ResetInput,
+  state: GroupState,
+  context: RouteContext,
+): Promise<Target> {
+  const { to, value = 0 } = input;
+  if (to === "skip") return await skipTarget(input, state, context);
+  if (to === "time") {
+    return { to: { timestamp: value }, flags: ["--to-datetime", new Date(value).toISOString()] };
+  }
+  if (to === "shift") return { to: { shift: value }, flags: [`--shift-by=${value}`] };
+  if (to === "offset") return { to: value, flags: ["--to-offset", value] };
+  return { to, flags: [`--to-${to}`] };
+}
+
+async function skipTarget(
+  input: ResetInput,
+  state: GroupState,
+  context: RouteContext,
+): Promise<Target> {
+  const { topic, partition } = input;
+  if (topic === undefined || partition === undefined) {
+    throw new HttpError(400, "To skip a record, choose its topic and partition");
+  }
+  checkPartition(await topicNamed(context, topic), partition);
+  const uncommitted = { topic, partition, offset: null };
+  const position: GroupPosition =
+    state.positions.find((one) => keyOf(one) === keyOf(uncommitted)) ?? uncommitted;
+  if (position.error !== undefined) throw new HttpError(503, position.error);
+  const decode = context.session.schemas.decoder();
+  const next = await readNextRecord(logReading(input, context), position, async (...record) =>
+    truncated(await recordView(...record, { decode }), SHOWN_CHARACTERS_MAX),
+  );
+  const warnings = [
+    position.offset === null &&
+      "The group has no offset here, so this assumes that it starts at the earliest record",
+    next.followsAborted &&
+      "Aborted records precede this one. A consumer with read_uncommitted gets those first",
+  ].filter((warning) => warning !== false);
+  const to = next.offset + 1;
+  return { to, flags: ["--to-offset", to], record: next.item, warnings };
 }
 
 /** A shift of a whole topic applies to the partitions that the group knows. */
@@ -56,41 +121,82 @@ async function scopeOf(
   return isPartial ? { topic, partitions } : { topic };
 }
 
+async function unshiftedWarnings(
+  { to, partition }: ResetInput,
+  offsets: readonly GroupPosition[],
+  { readings }: RouteContext,
+): Promise<string[]> {
+  if (to !== "shift" || partition !== undefined) return [];
+  const topics = new Map((await readings.topics.get()).map((one) => [one.name, one]));
+  const names = withUncommitted(offsets, topics).slice(offsets.length).map(placeName);
+  return names.length === 0
+    ? []
+    : [`Cannot shift ${counted("partition", names)} without an offset`];
+}
+
+function commandWords({ group }: GroupState, scope: TopicScope | undefined, { flags }: Target) {
+  const [tool, topicFlag, allFlag] = COMMANDS[kindOf(group)];
+  const suffix = scope?.partitions ? `:${scope.partitions.join(",")}` : "";
+  const scopeFlags = scope ? [topicFlag, scope.topic + suffix] : [allFlag];
+  return [tool, "--reset-offsets", "--group", group.groupId, ...scopeFlags, ...flags, "--execute"];
+}
+
 const planReset = route({
   input: RESET,
-  needs: ({ groupId }) => [["Read", "group", groupId]],
+  concurrencyMax: 8,
+  needs: ({ groupId, topic }) => [
+    ["Read", "group", groupId],
+    ...(topic === undefined ? [] : [["Read", "topic", topic] as const]),
+  ],
   async run(input, context) {
     const { groupId } = input;
-    const { admin } = context.cluster;
+    const { cluster } = context;
     context.groupReadings.groups.invalidate();
     const group = await groupNamed(context, groupId);
-    const positions = await readPositions(admin, group);
-    const current = new Map(positions.map((one) => [keyOf(one), one.offset]));
-    const [to, ...targetFlags] = targetOf(input);
-    const scope = await scopeOf(input, positions, context);
-    const planned = await planGroupReset(context.cluster, group, { to, topics: scope && [scope] });
-    const resets = planned.map((reset) => {
-      return { ...reset, current: current.get(keyOf(reset)) ?? null };
+    const state = await readGroupState(cluster, group);
+    const scope = await scopeOf(input, state.positions, context);
+    const target = await targetOf(input, state, context);
+    const offsets = await planGroupReset(cluster, group, {
+      to: target.to,
+      topics: scope && [scope],
     });
-    const limited = resets.filter(({ requested, offset }) => requested !== offset).length;
-    const state = await activeStateOf(admin, group);
-    const count = `${resets.length} ${resets.length === 1 ? "partition" : "partitions"}`;
+    const planned = await plannedReset(cluster, state, offsets);
+    const shown = offsets.slice(0, ROWS_MAX);
+    const effects = await readResetEffects(logReading(input, context), shown, state.positions);
+    const current = new Map(state.positions.map((one) => [keyOf(one), one.offset]));
+    const resets = shown.map((one) => {
+      return {
+        ...one,
+        current: current.get(keyOf(one)) ?? null,
+        effect: effects.get(keyOf(one)) ?? null,
+      };
+    });
+    const isLimited = offsets.some(({ requested, offset }) => requested !== offset);
+    const count = `${offsets.length} ${offsets.length === 1 ? "partition" : "partitions"}`;
     const plan = {
-      steps: resets.length === 0 ? [] : [`Set the offsets of ${count}`],
-      warnings: limited === 0 ? [] : ["A target outside the log is replaced by its nearest end"],
-      obstacles: state === undefined ? [] : [`The group is ${state}: stop its consumers first`],
+      steps: offsets.length === 0 ? [] : [`Set the offsets of ${count}`],
+      warnings: [
+        ...(isLimited ? ["A target outside the log is replaced by its nearest end"] : []),
+        ...(await unshiftedWarnings(input, offsets, context)),
+        ...(target.warnings ?? []),
+      ],
+      obstacles: [
+        ...activeGroupObstacles(state),
+        ...(offsets.length === 0 ? ["The group has no committed offsets: enter a topic"] : []),
+      ],
+      assumptions: planned.assumptions,
     };
-    const run = ({ cluster }: OperationContext) => writeGroupOffsets(cluster.admin, group, planned);
-    const [tool, topicFlag, allFlag] = COMMANDS[kindOf(group)];
-    const suffix = scope?.partitions ? `:${scope.partitions.join(",")}` : "";
-    const scopeFlags = scope ? [topicFlag, scope.topic + suffix] : [allFlag];
-    const words = [tool, "--reset-offsets", "--group", groupId, ...scopeFlags, ...targetFlags];
-    const command = commandLine(context.options, [...words, "--execute"]);
-    const title = `Reset offsets of ${groupId}`;
-    const resources = [{ type: "Group", name: groupId }];
-    const preview = previewOf(plan, { title, command, resources, run }, context);
-    return { ...preview, resets: resets.slice(0, ROWS_MAX), total: resets.length };
+    const task: PreparedTask = {
+      title: `Reset offsets of ${groupId}`,
+      command: commandLine(context.options, commandWords(state, scope, target)),
+      resources: [{ type: "Group", name: groupId }],
+      replan: () => recheckReset(cluster, planned),
+      run: (running) => executeReset(running, planned),
+    };
+    const record = target.record ?? null;
+    return { ...previewOf(plan, task, context), resets, total: offsets.length, record };
   },
+  shown: ({ to, partition }) => (to === "skip" ? { partition } : undefined),
 });
 
 export const OFFSET_RESET_ROUTES = { "groups.planReset": planReset };

@@ -1,16 +1,18 @@
 // Plans balancing, maintenance and decommissioning with the code of the commands, and runs the
 // previewed plans of all routes as tasks.
 
-import { planRebalance } from "@odradek/operations/balance/plan";
 import {
   executeCancel,
   executeRebalance,
+  readBalanceAssumptions,
   readCancelPlan,
   readRebalancePlan,
+  recheckRebalance,
 } from "@odradek/operations/balance/rebalance";
 import * as recommission from "@odradek/operations/decommission/cancel";
 import { executeDecommission } from "@odradek/operations/decommission/execute";
 import { checkedDecommissionPlan } from "@odradek/operations/decommission/plan";
+import { intentName, type RecordedIntent, readIntents } from "@odradek/operations/intent";
 import {
   executeMaintenance,
   readMaintenancePlan,
@@ -29,12 +31,12 @@ export interface PlanPreview extends OperationPlan {
 }
 
 export function previewOf(
-  { steps, warnings, obstacles }: OperationPlan,
+  { steps, warnings, obstacles, assumptions = {} }: OperationPlan,
   task: PreparedTask,
   { session }: RouteContext,
 ): PlanPreview {
   const canRun = steps.length > 0 && obstacles.length === 0;
-  const planId = canRun ? session.plans.add(task, warnings) : null;
+  const planId = canRun ? session.plans.add(task, { assumptions, warnings, obstacles }) : null;
   return { steps, warnings, obstacles, command: task.command, planId };
 }
 
@@ -87,18 +89,11 @@ const planBalance = route({
         ...unknownFlag(allowUnknown),
         "--execute",
       ]),
-      async replan() {
-        const snapshot = await readSnapshot(context.cluster, { withSizes: false });
-        const { obstacles } = planRebalance(snapshot, {
-          topics: scope.topics,
-          goals: [],
-          allowUnknown,
-        });
-        return { warnings: [], obstacles };
-      },
+      replan: () => recheckRebalance(context.cluster, plan, scope),
       run: (running) => executeRebalance(running, plan, options),
     };
-    return { ...previewOf(plan, task, context), brokers: plan.brokers };
+    const assumptions = await readBalanceAssumptions(context.cluster, plan);
+    return { ...previewOf({ ...plan, assumptions }, task, context), brokers: plan.brokers };
   },
 });
 
@@ -114,8 +109,12 @@ const planCancelMoves = route({
       title: "Cancel moves",
       command: commandLine(context.options, ["balance", "--cancel", "--execute"]),
       async replan() {
-        const started = (await moving()).filter((one) => !previewed.has(one));
-        return { warnings: [], obstacles: started.map((one) => `${one} has begun to move`) };
+        const current = await readCancelPlan(planning(context));
+        // The runs that the plan ends keep starting moves.
+        const started = plan.intents.length > 0 ? [] : await moving();
+        const others = started.filter((one) => !previewed.has(one));
+        const obstacles = others.map((one) => `${one} has begun to move`);
+        return { ...current, obstacles: [...current.obstacles, ...obstacles] };
       },
       run: (running) => executeCancel(running, plan),
     };
@@ -183,19 +182,46 @@ const planCancelRemoval = route({
   input: object({ id: int32 }),
   needs: () => INSPECT_CLUSTER,
   async run({ id }, context) {
-    const plan = recommission.planCancel(await readSnapshot(context.cluster), id);
+    const replan = () => recommission.readCancelPlan(planning(context), id);
+    const plan = await replan();
     const task: PreparedTask = {
       title: `Cancel the decommissioning of node ${id}`,
       command: commandLine(context.options, ["decommission", id, "--cancel", "--execute"]),
+      replan,
       run: (running) => recommission.executeCancel(running, plan),
     };
     return previewOf(plan, task, context);
   },
 });
 
+/** Whether the run is known to have lost its process. That of a command cannot be observed. */
+function isInterrupted(
+  { runId, consoleNode }: RecordedIntent,
+  { nodeId, tasks }: RouteContext,
+  liveNodes: readonly number[],
+): boolean {
+  if (consoleNode === undefined) return false;
+  return consoleNode === nodeId ? !tasks.isRunning(runId) : !liveNodes.includes(consoleNode);
+}
+
+const listOperations = route({
+  input: object({}),
+  needs: () => INSPECT_CLUSTER,
+  async run(_, context) {
+    const intents = await readIntents(context.cluster);
+    const nodes = intents.length === 0 ? [] : (await context.cluster.admin.describeCluster()).nodes;
+    const live = nodes.map(({ id }) => id);
+    const operations = intents.map((one) => {
+      return { ...one, name: intentName(one), isInterrupted: isInterrupted(one, context, live) };
+    });
+    return { operations };
+  },
+});
+
 const TASK = object({ id: text(100) });
 
 export const OPERATION_ROUTES = {
+  "brokers.operations": listOperations,
   "brokers.planBalance": planBalance,
   "brokers.planCancelMoves": planCancelMoves,
   "brokers.planMaintenance": planMaintenanceMode,
@@ -210,6 +236,7 @@ export const OPERATION_ROUTES = {
   }),
   "tasks.start": route({
     input: TASK,
+    idempotencyKey: ({ id }) => id,
     change: ({ id }, { session, tasks }) =>
       tasks.of(session.user).find((one) => one.id === id)?.command ?? "start a plan",
     changed: ({ id }, { session, tasks }) =>

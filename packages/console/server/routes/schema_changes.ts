@@ -53,6 +53,7 @@ function checkVersion({ subject, ...schema }: ParsedBy<typeof VERSION>, context:
       return comparedText({ ...one, schema: indentSchema({ ...one, schema: parsed.text }) });
     };
     return {
+      assumptions: { [`the latest version of ${subject}`]: `${latest?.version ?? "none"}` },
       steps: [latest ? `Add a version to ${subject}` : `Create subject ${subject}`],
       warnings: latest ? assessNewVersion(level) : [],
       obstacles,
@@ -108,6 +109,7 @@ const planCompatibility = route({
       const before = await schemas.use((registry) => registry.compatibility(subject));
       const topic = subject && topicOfSubject(subject);
       return {
+        assumptions: { [`the compatibility of ${scope}`]: before },
         steps: before === level ? pin : [`Change ${scope} from ${before} to ${level}`],
         warnings: assessCompatibility(before, level),
         obstacles: await permissionObstacles(context.cluster, [

@@ -8,14 +8,17 @@ import { readTopicConfigs } from "@odradek/operations/assessment/records";
 import { PartitionLookup } from "@odradek/operations/partition_lookup";
 import { readBounds } from "@odradek/operations/records/browse";
 import { type Unknown, unresponsiveIds } from "@odradek/operations/snapshot/unknown";
+import * as deletion from "@odradek/operations/topic_deletion";
 import { sumOfRates, type TrafficRates } from "@odradek/operations/traffic/rates";
 import { reportJson } from "@odradek/operations/health/finding";
 import { type TieredPartitionReport, tieringProblems } from "@odradek/operations/tiered/problems";
 import { flag, integer, list, name, object, optional, type ParsedBy, text } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
+import type { PreparedTask } from "../plans.ts";
 import type { PartitionSizes, TrafficReading } from "../readings/cluster_readings.ts";
 import { memoized } from "../readings/memoized.ts";
-import { type RouteContext, route } from "../route.ts";
+import { commandLine, type RouteContext, route } from "../route.ts";
+import { previewOf } from "./operations.ts";
 
 export type PartitionHealth = "ok" | "under-replicated" | "offline" | "unknown";
 
@@ -272,13 +275,21 @@ const addPartitions = route({
   },
 });
 
-const deleteTopic = route({
+const planDeletion = route({
   input: object({ topic: name }),
   needs: ({ topic }) => [["Delete", "topic", topic]],
-  change: ({ topic }) => `delete topic ${topic}`,
-  async run({ topic }, { cluster }) {
+  async run({ topic }, context) {
     rejectStateTopic(topic);
-    unwrap((await cluster.admin.deleteTopics([topic])).get(topic));
+    const plan = await deletion.planTopicDeletion(context.cluster, topic);
+    const words = ["topics", "--delete", "--topic", topic];
+    const task: PreparedTask = {
+      title: `Delete topic ${topic}`,
+      command: commandLine(context.options, words),
+      resources: [{ type: "Topic", name: topic }],
+      replan: () => deletion.recheckTopicDeletion(context.cluster, plan),
+      run: (running) => deletion.executeTopicDeletion(running, plan),
+    };
+    return previewOf(plan, task, context);
   },
 });
 
@@ -289,5 +300,5 @@ export const TOPIC_ROUTES = {
   "topics.partitions": listPartitions,
   "topics.create": createTopic,
   "topics.addPartitions": addPartitions,
-  "topics.delete": deleteTopic,
+  "topics.planDeletion": planDeletion,
 };

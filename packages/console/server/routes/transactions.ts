@@ -2,9 +2,15 @@
 
 import { BrokerRefused } from "@odradek/client";
 import { partitionName } from "@odradek/operations/snapshot/snapshot";
+import {
+  executeTransactionAbort,
+  planTransactionAbort,
+} from "@odradek/operations/transaction_abort";
 import { name, object } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
-import { route } from "../route.ts";
+import type { PreparedTask } from "../plans.ts";
+import { commandLine, route } from "../route.ts";
+import { previewOf } from "./operations.ts";
 
 const OPEN_STATES = ["Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence"];
 const PARTITIONS_SHOWN = 4;
@@ -35,14 +41,25 @@ const listTransactions = route({
   },
 });
 
-const abortTransaction = route({
+const planAbort = route({
   input: object({ transactionalId: name }),
   needs: ({ transactionalId }) => [["Write", "transactional-id", transactionalId]],
-  change: ({ transactionalId }) => `abort the transaction of ${transactionalId}`,
-  run: ({ transactionalId }, { cluster }) => cluster.admin.terminateTransaction(transactionalId),
+  async run({ transactionalId }, context) {
+    const replan = () => planTransactionAbort(context.cluster, transactionalId);
+    const plan = await replan();
+    const words = ["transactions", "force-terminate", "--transactional-id", transactionalId];
+    const task: PreparedTask = {
+      title: `Abort the transaction of ${transactionalId}`,
+      command: commandLine(context.options, words),
+      resources: [{ type: "TransactionalId", name: transactionalId }],
+      replan,
+      run: (running) => executeTransactionAbort(running, plan),
+    };
+    return previewOf(plan, task, context);
+  },
 });
 
 export const TRANSACTION_ROUTES = {
   "transactions.list": listTransactions,
-  "transactions.abort": abortTransaction,
+  "transactions.planAbort": planAbort,
 };

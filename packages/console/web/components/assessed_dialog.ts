@@ -4,6 +4,7 @@ import type { ComponentChild, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { call, type InputOf, type OutputOf, refreshAll } from "../lib/api.ts";
 import { div, form, h, input, label, p } from "../lib/dom.ts";
+import { hasUnanswered } from "../lib/run_once.ts";
 import {
   closeDialog,
   dialogFoot,
@@ -11,6 +12,7 @@ import {
   Modal,
   showDialog,
   toast,
+  useScrolledToEnd,
   useSubmit,
 } from "./dialog.ts";
 import { errorNotice, loading, notice } from "./states.ts";
@@ -34,12 +36,14 @@ interface AssessedFormOptions {
   submit(values: FormValues, isConfirmed: boolean, signal: AbortSignal): Promise<string>;
 }
 
+const CHANGED = "The cluster has changed since the preview: review the change, and confirm again";
+
 /** `key` identifies the change, so that a confirmation does not carry over to an edited form. */
 type Shown = OutputOf<"changes.plan"> & { readonly key: string };
 
 function assessmentView(shown: Shown, hasConfirmation = false): ComponentChild {
   const { key, inherited, warnings, missingPermissions } = shown;
-  const box = input({ key, type: "checkbox", name: "isConfirmed" });
+  const box = input({ key: `${key} ${shown.basis}`, type: "checkbox", name: "isConfirmed" });
   return [
     inherited.map((one) => p("", `The new value of ${one.key} is ${one.value || "empty"}.`)),
     missingPermissions.map((text) => notice("error", text)),
@@ -53,6 +57,7 @@ function AssessedDialog(options: AssessedFormOptions): VNode {
   const [controller] = useState(() => new AbortController());
   const [shown, setShown] = useState<Shown>();
   const [isLoading, setLoading] = useState(typeof change !== "function");
+  const sentKey = useRef("");
   const assess = async (proposed: Change, cautions: readonly string[] = []): Promise<Shown> => {
     const assessment = await call("changes.plan", proposed, controller.signal);
     const warnings = [...assessment.warnings, ...cautions];
@@ -72,22 +77,23 @@ function AssessedDialog(options: AssessedFormOptions): VNode {
     const cautions = (await options.cautions?.(values)) ?? [];
     const hasWarned =
       shown?.key === JSON.stringify([proposed, cautions]) && shown.warnings.length > 0;
-    if (!hasWarned) {
-      const latest = await assess(proposed, cautions);
-      setShown(latest.warnings.length > 0 ? latest : undefined);
-      if (latest.warnings.length > 0) return;
-    } else if (hasConfirmation !== true && !values.isChecked("isConfirmed")) {
+    if (hasWarned && hasConfirmation !== true && !values.isChecked("isConfirmed")) {
       throw new Error('Select "Proceed anyway" to make this change');
+    }
+    // After a lost response, the assessment would see the effect of the first attempt.
+    if (sentKey.current !== JSON.stringify([proposed, cautions]) || !hasUnanswered()) {
+      const latest = await assess(proposed, cautions);
+      const isCovered = hasWarned && latest.basis.every((one) => shown.basis.includes(one));
+      if (!isCovered) setShown(latest.warnings.length > 0 ? latest : undefined);
+      if (hasWarned && !isCovered) throw new Error(CHANGED);
+      if (!hasWarned && latest.warnings.length > 0) return;
+      sentKey.current = latest.key;
     }
     toast.set(await options.submit(values, hasWarned, controller.signal));
     if (!controller.signal.aborted) closeDialog();
     refreshAll();
   });
-  const ref = useRef<HTMLDivElement>(null);
-  // In a long form, a warning or an error would appear out of view.
-  useLayoutEffect(() => {
-    if (shown || error) ref.current?.scrollTo(0, ref.current.scrollHeight);
-  }, [shown, error]);
+  const ref = useScrolledToEnd(shown, error);
   const body = div(
     { ref, "class": "dialog-body", "aria-live": "polite" },
     description && p("muted", description),

@@ -1,9 +1,10 @@
 // Modal dialogs, one at a time. The browser's dialog element traps and restores the focus.
 
-import type { ComponentChild, VNode } from "preact";
+import type { ComponentChild, RefObject, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type ApiError, activeSession, asApiError, refreshAll } from "../lib/api.ts";
 import { button, classes, dialog, div, form, h, h2, p } from "../lib/dom.ts";
+import { forgetUnanswered } from "../lib/run_once.ts";
 import { SharedValue, useShared } from "../lib/store.ts";
 import { iconButton, textButton } from "./basics.ts";
 import { errorNotice } from "./states.ts";
@@ -21,6 +22,8 @@ export function closeDialog(): void {
   // Closing before the element is removed returns the focus to the button that opened it.
   document.querySelector("dialog")?.close();
   shown.set(null);
+  // The same change from another dialog is meant as a second one.
+  forgetUnanswered();
 }
 
 export function DialogHost(): ComponentChild {
@@ -124,6 +127,15 @@ export function useSubmit(submit: (values: FormValues) => Promise<void>) {
   };
   const clearError = (): void => setState((last) => (last.error ? { isBusy: false } : last));
   return { ...state, onSubmit, clearError };
+}
+
+/** In a long dialog, a new warning or error at its end would appear out of view. */
+export function useScrolledToEnd(...notices: readonly unknown[]): RefObject<HTMLDivElement | null> {
+  const ref = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    if (notices.some(Boolean)) ref.current?.scrollTo(0, ref.current.scrollHeight);
+  }, notices);
+  return ref;
 }
 
 export function dialogFoot(

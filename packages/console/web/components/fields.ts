@@ -87,8 +87,8 @@ export function selectField(name: string, text: string, of: SelectChoices | Sele
   return field(name, { text }, select(attributes, selectOptions(choices, value)));
 }
 
-export function checkField(name: string, text: string): VNode {
-  return label("check", input({ type: "checkbox", name }), text);
+export function checkField(name: string, text: string, defaultChecked = false): VNode {
+  return label("check", input({ type: "checkbox", name, defaultChecked }), text);
 }
 
 export function fieldRow(...fields: readonly (VNode | false)[]): VNode {

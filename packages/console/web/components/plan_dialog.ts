@@ -3,12 +3,26 @@
 import type { ComponentChild, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { PlanPreview } from "../../server/routes/operations.ts";
+import type { TaskStatus } from "../../server/tasks.ts";
 import { asApiError, call, type QueryState, refreshAll } from "../lib/api.ts";
 import { div, form, h, h3, input, label, li, ol, p } from "../lib/dom.ts";
+import { navigate } from "../lib/router.ts";
+import { hasUnanswered } from "../lib/run_once.ts";
 import { textButton } from "./basics.ts";
 import { commandBlock } from "./code.ts";
-import { closeDialog, dialogFoot, FormValues, Modal, showDialog, useSubmit } from "./dialog.ts";
+import {
+  closeDialog,
+  dialogFoot,
+  FormValues,
+  Modal,
+  showDialog,
+  useScrolledToEnd,
+  useSubmit,
+} from "./dialog.ts";
+import { textField } from "./fields.ts";
 import { errorNotice, loading, notice } from "./states.ts";
+
+type FollowUp = (task: TaskStatus) => void;
 
 interface PlanOptions<Plan extends PlanPreview> {
   readonly title: string;
@@ -19,8 +33,10 @@ interface PlanOptions<Plan extends PlanPreview> {
   readonly isDangerous?: boolean;
   /** The text of a checkbox that the user must select for each plan. */
   readonly confirmation?: string;
+  /** A name that the user must type for each plan. */
+  readonly nameToType?: { readonly label: string; readonly name: string };
   /** Runs when the task has ended, in any state. */
-  readonly afterwards?: () => void;
+  readonly afterwards?: FollowUp;
   plan(values: FormValues, signal: AbortSignal): Promise<Plan>;
   details?(plan: Plan): ComponentChild;
 }
@@ -28,12 +44,24 @@ interface PlanOptions<Plan extends PlanPreview> {
 const TYPING_MS = 250;
 
 /** By the id of a task that this tab has started. The tray runs each when its task has ended. */
-export const followUps = new Map<string, (() => void) | undefined>();
+export const followUps = new Map<string, FollowUp | undefined>();
+
+/** Leaves the page of a deleted topic or group, unless the user has already left it. */
+export function leaveWhenDone(path: string): FollowUp {
+  const { href } = location;
+  return ({ state }) => {
+    if (state === "done" && location.href === href) navigate(path);
+  };
+}
+
+/** A confirmation must not replace the plan that it confirms. */
+function keepPlan(event: Event): void {
+  event.stopPropagation();
+}
 
 function confirmationBox(text: string): VNode {
-  // Selecting the box must not replace the plan that it confirms.
-  const onInput = (event: Event): void => event.stopPropagation();
-  return label("check confirmation", input({ type: "checkbox", required: true, onInput }), text);
+  const box = input({ type: "checkbox", required: true, onInput: keepPlan });
+  return label("check confirmation", box, text);
 }
 
 function planView(plan: PlanPreview, details: ComponentChild): ComponentChild {
@@ -89,11 +117,15 @@ function usePreview<Plan extends PlanPreview>(options: PlanOptions<Plan>) {
 
 function PlanDialog<Plan extends PlanPreview>(options: PlanOptions<Plan>): VNode {
   const { data: plan, error, isIncomplete, ref, values, onInput } = usePreview(options);
-  const execution = useSubmit(async () => {
+  const { nameToType } = options;
+  const execution = useSubmit(async (entered) => {
     if (!plan?.planId) return;
-    // A plan can be started only once, so a rejected one is replaced by a new preview.
+    if (nameToType && entered.text("confirmation") !== nameToType.name) {
+      throw new Error(`The name must be ${nameToType.name}`);
+    }
+    // A rejected plan is replaced by a new preview. One that may have started must stay.
     await call("tasks.start", { id: plan.planId }).catch((thrown: unknown) => {
-      onInput();
+      if (!hasUnanswered()) onInput();
       throw thrown;
     });
     followUps.set(plan.planId, options.afterwards);
@@ -102,16 +134,21 @@ function PlanDialog<Plan extends PlanPreview>(options: PlanOptions<Plan>): VNode
   });
   const { title, description, fields, executeText, isDangerous } = options;
   const failure = error ?? execution.error;
+  const bodyRef = useScrolledToEnd(execution.error, execution.error && plan);
   const body = div(
-    "dialog-body",
+    { ref: bodyRef, class: "dialog-body" },
     p("muted", description),
     typeof fields === "function" ? fields(values) : fields,
     plan && planView(plan, options.details?.(plan)),
+    plan?.planId &&
+      nameToType &&
+      div({ onInput: keepPlan }, textField("confirmation", nameToType.label, { required: true })),
     isIncomplete
       ? p("muted", "Fill in the fields to see the plan.")
       : !plan && !error && loading("Planning"),
     failure && errorNotice(failure),
     error?.isTransient && div("", textButton("Retry", onInput)),
+    Boolean(plan?.obstacles.length) && div("", textButton("Plan again", onInput)),
   );
   const confirmation =
     plan?.planId && options.confirmation && confirmationBox(options.confirmation);

@@ -8,6 +8,7 @@ import type { ParsedBy } from "../../server/input.ts";
 import type { ConsoleRoutes } from "../../server/routes/mod.ts";
 import { withBasePath } from "./base_path.ts";
 import { currentPath, replaceUrl } from "./router.ts";
+import { forgetUnanswered, idempotencyHeaders } from "./run_once.ts";
 import { SharedValue, useShared } from "./store.ts";
 
 export type RouteName = keyof ConsoleRoutes;
@@ -72,22 +73,35 @@ export function refreshAll(): void {
   revision.set(revision.value + 1);
 }
 
+const NO_RESPONSE = "The node that serves this console is not responding";
+const MAY_HAVE_RUN =
+  "The response was lost, so the change may have run. Confirm it again in this dialog to get " +
+  "the result: it runs only once";
+
 export async function post(name: string, input: unknown, signal?: AbortSignal): Promise<unknown> {
+  const view = session.value;
+  const isChange = view?.user != null && view.changeRoutes.includes(name);
+  const once = isChange ? idempotencyHeaders(name, input) : {};
   // The node rejects the call if another tab has since signed in as another user.
-  const user = session.value?.user?.toWellFormed();
+  const user = view?.user?.toWellFormed();
   const headers = {
     "content-type": "application/json",
     ...(user !== undefined && { "odradek-user": encodeURIComponent(user) }),
+    ...once,
   };
   const request = { method: "POST", headers, body: JSON.stringify(input), signal: signal ?? null };
-  const response = await fetchFromNode(name, request).catch(() => {
+  const lost = (): never => {
     if (!signal?.aborted) unreachableSinceMs.set(unreachableSinceMs.value ?? Date.now());
-    throw new ApiError(0, { message: "The node that serves this console is not responding" });
-  });
+    throw new ApiError(0, { message: isChange ? MAY_HAVE_RUN : NO_RESPONSE });
+  };
+  const response = await fetchFromNode(name, request).catch(lost);
   responseCount++;
   if (unreachableSinceMs.value !== undefined) unreachableSinceMs.set(undefined);
-  if (response.ok) return await response.json();
-  throw new ApiError(response.status, await response.json().catch(() => ({})));
+  const body = await response.json().catch(response.ok ? lost : () => ({}));
+  // The node checks its limits before it looks for an earlier attempt.
+  if (isChange && response.status !== 429) forgetUnanswered(once["idempotency-key"]);
+  if (response.ok) return body;
+  throw new ApiError(response.status, body);
 }
 
 export async function updateSession(verb: "get" | "open", input = {}): Promise<void> {

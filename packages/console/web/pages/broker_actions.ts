@@ -13,8 +13,18 @@ import { bytes, count } from "../lib/format.ts";
 type BalancePreview = OutputOf<"brokers.planBalance">;
 type Change = BalancePreview["brokers"][number];
 
-function throttleField(): VNode {
-  return numberField("throttle", "Throttle, MiB/s per broker", { min: 0, placeholder: "50" });
+/** The options of a run that is resumed. */
+interface Resumed {
+  readonly throttleBytesPerSecond?: number | undefined;
+}
+
+function throttleField({ throttleBytesPerSecond: rate }: Resumed): VNode {
+  const value = rate && Math.ceil(rate / 2 ** 20);
+  return numberField("throttle", "Throttle, MiB/s per broker", {
+    min: 0,
+    placeholder: "50",
+    value,
+  });
 }
 
 function unknownField(): VNode {
@@ -53,19 +63,23 @@ function loadTable({ brokers, steps }: BalancePreview): ComponentChild {
   );
 }
 
-export function balance(): void {
+export function balance(resumed: Resumed = {}): void {
   showPlan({
     title: "Balance the cluster",
     description:
       "Evens out replicas, leaders and traffic across racks, brokers and log directories.",
-    fields: [fieldRow(throttleField()), unknownField()],
+    fields: [fieldRow(throttleField(resumed)), unknownField()],
     executeText: "Start balancing",
     details: loadTable,
     plan: (values, signal) => call("brokers.planBalance", moveInput(values), signal),
   });
 }
 
-export function changeReplicationFactor(topic: string, current: number): void {
+export function changeReplicationFactor(
+  topic: string,
+  current: number,
+  resumed: Resumed = {},
+): void {
   const factor = numberField("factor", "Replication factor", {
     required: true,
     min: 1,
@@ -74,7 +88,7 @@ export function changeReplicationFactor(topic: string, current: number): void {
   showPlan({
     title: "Change replication factor",
     description: `Adds or removes replicas of ${topic}, and spreads them across racks.`,
-    fields: [fieldRow(factor, throttleField()), unknownField()],
+    fields: [fieldRow(factor, throttleField(resumed)), unknownField()],
     executeText: "Start moving",
     details: loadTable,
     plan(values, signal) {
@@ -87,7 +101,8 @@ export function changeReplicationFactor(topic: string, current: number): void {
 export function cancelMoves(): void {
   showPlan({
     title: "Cancel moves",
-    description: "Returns every moving partition to its previous replicas, and removes throttles.",
+    description:
+      "Ends every balance, returns each moving partition to its replicas, and removes throttles.",
     executeText: "Cancel moves",
     isDangerous: true,
     plan: (_, signal) => call("brokers.planCancelMoves", {}, signal),
@@ -120,12 +135,12 @@ function maintenance(id: number, isOn: boolean): void {
   });
 }
 
-export function decommission(id: number): void {
+export function decommission(id: number, resumed: Resumed = {}): void {
   showPlan({
     title: `Decommission node ${id}`,
     description: "Moves all replicas to other brokers, and removes the node from the cluster.",
     fields: [
-      fieldRow(throttleField()),
+      fieldRow(throttleField(resumed)),
       checkField("force", "Accept the risks that the plan names"),
       unknownField(),
     ],
@@ -138,10 +153,10 @@ export function decommission(id: number): void {
   });
 }
 
-function cancelDecommission(id: number): void {
+export function cancelDecommission(id: number): void {
   showPlan({
     title: `Cancel the decommissioning of node ${id}`,
-    description: "Cancels its reassignments, and lets it receive replicas again.",
+    description: "It can receive replicas again. Moved replicas and a removed vote do not return.",
     executeText: "Keep the node",
     plan: (_, signal) => call("brokers.planCancelDecommission", { id }, signal),
   });

@@ -18,9 +18,10 @@ import { icon } from "../components/icons.ts";
 import { loaded, unknownNotice } from "../components/states.ts";
 import { actionsColumn, dataTable, type TableColumn } from "../components/table.ts";
 import { type OutputOf, type QueryState, useQuery } from "../lib/api.ts";
-import { div, h2, h3, p, section, span, strong } from "../lib/dom.ts";
+import { div, h, h2, h3, p, section, span, strong } from "../lib/dom.ts";
 import { byteRate, bytes, count, plural } from "../lib/format.ts";
 import { balance, brokerActions, cancelMoves, decommission } from "./broker_actions.ts";
+import { UnfinishedOperations } from "./broker_operations.ts";
 
 type Listed = OutputOf<"brokers.list">;
 type Broker = Listed["brokers"][number];
@@ -199,10 +200,12 @@ export function BrokersPage(): VNode {
     {
       title: "Brokers",
       description: "Where the replicas are, and which nodes can stop without affecting clients.",
-      actions: query.data && action("Balance", balance, { kind: "primary", icon: "balance" }),
+      actions:
+        query.data && action("Balance", () => balance(), { kind: "primary", icon: "balance" }),
     },
     loaded(query, (listed) => [
       unknownNotice(listed),
+      h(UnfinishedOperations, {}),
       replicaMap(listed),
       movesCard(listed),
       listed.controllers.length > 0 && controllersCard(listed),

@@ -24,14 +24,18 @@ export function groupState(state: string): VNode {
   );
 }
 
-export function trendText(
-  row: Pick<
-    Row,
-    "lag" | "lagSeconds" | "lagRate" | "consumeRate" | "catchUpSeconds" | "isComplete"
-  >,
-): VNode {
+type Lags = Omit<Row, "topics" | "topicCount">;
+
+/** Negative if the group has offsets beyond the ends of logs, and no lag elsewhere. */
+export function shownLag({ lag, offsetsBeyondEnd }: Lags): number | null {
+  return lag === 0 && offsetsBeyondEnd > 0 ? -offsetsBeyondEnd : lag;
+}
+
+export function trendText(row: Lags): VNode {
   const { lag, lagSeconds, lagRate, consumeRate, catchUpSeconds } = row;
+  if (row.offsetsBeyondEnd > 0) return span("text-warning", "Offset beyond the log end");
   if (lag === 0) return muted(row.isComplete ? "Up to date" : "Unknown");
+  if (lag !== null && row.state === "Empty") return muted("No members");
   if (lag === null || lagRate === null) return muted("");
   if ((lagSeconds ?? Infinity) < KEEPING_UP_SECONDS) return muted("Keeping up");
   if (catchUpSeconds !== null) return span("text-good", `Caught up in ${duration(catchUpSeconds)}`);
@@ -54,8 +58,10 @@ const COLUMNS: readonly TableColumn<Row>[] = [
   { title: "State", sort: "state", class: "wide", cell: ({ state }) => groupState(state) },
   {
     ...numberColumn("Lag", "lag"),
-    cell: ({ lag, isComplete }) =>
-      span(lag ? "" : "muted", lag !== null && !isComplete ? "≥ " : "", count(lag)),
+    cell(row) {
+      const lag = shownLag(row);
+      return span(lag ? "" : "muted", lag !== null && !row.isComplete ? "≥ " : "", count(lag));
+    },
   },
   numberColumn("Behind by", "lagSeconds", { format: duration }),
   {

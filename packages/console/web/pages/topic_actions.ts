@@ -6,6 +6,7 @@ import { action } from "../components/basics.ts";
 import { commandBlock } from "../components/code.ts";
 import { type FormValues, showForm } from "../components/dialog.ts";
 import { areaField, fieldRow, numberField, selectField, textField } from "../components/fields.ts";
+import { leaveWhenDone, showPlan } from "../components/plan_dialog.ts";
 import { QuantityField } from "../components/quantity_field.ts";
 import { emptyState } from "../components/states.ts";
 import { activeSession, call } from "../lib/api.ts";
@@ -109,19 +110,13 @@ export function addPartitions(topic: string, current: number): void {
 }
 
 export function deleteTopic(topic: string): void {
-  showAssessedForm({
+  showPlan({
     title: `Delete ${topic}`,
     description: "This permanently deletes the topic and all its records.",
-    fields: textField("confirmation", "Type the name of the topic to confirm", { required: true }),
-    submitText: "Delete topic",
+    nameToType: { label: "Type the name of the topic to confirm", name: topic },
+    executeText: "Delete topic",
     isDangerous: true,
-    hasConfirmation: true,
-    change: { deleteTopic: topic },
-    async submit(values) {
-      if (values.text("confirmation") !== topic) throw new Error(`The name must be ${topic}`);
-      await call("topics.delete", { topic });
-      navigate("/topics");
-      return `Deleted topic ${topic}`;
-    },
+    afterwards: leaveWhenDone("/topics"),
+    plan: (_, signal) => call("topics.planDeletion", { topic }, signal),
   });
 }

@@ -2,7 +2,7 @@
 
 import type { ComponentChild, VNode } from "preact";
 import { action, clipped, muted, page, status } from "../components/basics.ts";
-import { showForm } from "../components/dialog.ts";
+import { showPlan } from "../components/plan_dialog.ts";
 import { emptyState } from "../components/states.ts";
 import { actionsColumn, pagedList, type TableColumn, usePaging } from "../components/table.ts";
 import { call, type OutputOf, useQuery } from "../lib/api.ts";
@@ -12,15 +12,12 @@ import { duration } from "../lib/format.ts";
 type Row = OutputOf<"transactions.list">["rows"][number];
 
 function abort(transactionalId: string): void {
-  showForm({
+  showPlan({
     title: "Abort transaction",
     description: `This aborts the open transaction of ${transactionalId}, and fences its producer.`,
-    submitText: "Abort transaction",
+    executeText: "Abort transaction",
     isDangerous: true,
-    async submit() {
-      await call("transactions.abort", { transactionalId });
-      return "Aborted the transaction";
-    },
+    plan: (_, signal) => call("transactions.planAbort", { transactionalId }, signal),
   });
 }
 

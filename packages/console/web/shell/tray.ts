@@ -15,7 +15,7 @@ import { bytes, count } from "../lib/format.ts";
 import { useShared } from "../lib/store.ts";
 
 const TOAST_MS = 4000;
-const ICONS = { done: "ok", failed: "error", stopped: "warning" } as const;
+const ICONS = { done: "ok", failed: "error", stopped: "warning", cancelled: "warning" } as const;
 
 function taskCard(task: TaskStatus): VNode {
   const { id, title, command, state, message, warnings, progress } = task;
@@ -51,9 +51,9 @@ export function Tray(): VNode {
     setBusy(isRunning);
   }, [isRunning]);
   useEffect(() => {
-    for (const { id } of tasks.filter(({ state }) => state !== "running")) {
-      followUps.get(id)?.();
-      if (followUps.delete(id)) refreshAll();
+    for (const task of tasks.filter(({ state }) => state !== "running")) {
+      followUps.get(task.id)?.(task);
+      if (followUps.delete(task.id)) refreshAll();
     }
   });
   const message = useShared(toast);

@@ -85,6 +85,9 @@ export const OWN = table({
   "odradek.balancing.state": list([], { scope: "both", internal: true },
     "The reassignments and throttles that continuous balancing has started. The controller " +
       "maintains it."),
+  "odradek.operations": list([], { scope: "both", internal: true },
+    "The runs of `odradek balance` and `odradek decommission` that have not completed. A run " +
+      "stops when its entry is removed."),
   "odradek.group.rebalance.heartbeat.interval.ms": int(null, { min: 10, scope: "both" },
     "Heartbeat interval, in ms, of members of consumer, share and streams groups during a " +
       "rebalance and for one normal interval after it. If unset, they keep the normal interval, " +

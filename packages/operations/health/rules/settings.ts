@@ -13,6 +13,12 @@ const OWN = new RegExp(
     "num\\..*threads.*|.*\\.(jaas\\.config|password))$",
 );
 
+/** A decommission or a reassignment sets these on single brokers. */
+const SET_BY_OPERATIONS = new RegExp(
+  "^(cordoned\\.log\\.dirs|(leader|follower)\\.replication\\.throttled\\.rate|" +
+    "replica\\.alter\\.log\\.dirs\\.io\\.max\\.bytes\\.per\\.second)$",
+);
+
 export const differentSettings: Rule = ({ brokerSettings }) => {
   if (brokerSettings.size < 2) return [];
   const byName = Map.groupBy(
@@ -20,7 +26,7 @@ export const differentSettings: Rule = ({ brokerSettings }) => {
     ({ name }) => name,
   );
   return [...byName].flatMap(([name, some]): FindingFields[] => {
-    if (OWN.test(name)) return [];
+    if (OWN.test(name) || SET_BY_OPERATIONS.test(name)) return [];
     const byValue = Map.groupBy(some, ({ value }) => value);
     if (byValue.size < 2) return [];
     const told = [...byValue].map(([value, nodes]) => {
