@@ -28,8 +28,10 @@ const DIALOGS = {
 const { values } = parseArgs({
   options: {
     out: { type: "string", default: "screenshots" },
-    // A regular expression for the names of the files.
+    // A regular expression for the names of the views and dialogs.
     only: { type: "string", default: "" },
+    // Multiplies the rates of the producers.
+    traffic: { type: "string", default: "5" },
     seconds: { type: "string", default: "120" },
   },
 });
@@ -41,7 +43,7 @@ function isWanted(name: string): boolean {
 async function shoot(page: Page, name: string): Promise<void> {
   await settled(page);
   const viewport = page.viewportSize() ?? SMALL_LAPTOP.viewport;
-  const isWhole = (await page.locator("dialog").count()) === 0 && !name.includes("records");
+  const isWhole = (await page.locator("dialog").count()) === 0 && !/^records(?!.*phone)/.test(name);
   // A taller window, unlike `fullPage`, also extends the fixed sidebar.
   const height = await page.evaluate(() => Math.min(1800, document.documentElement.scrollHeight));
   if (isWhole) await page.setViewportSize({ ...viewport, height });
@@ -49,18 +51,31 @@ async function shoot(page: Page, name: string): Promise<void> {
   await page.setViewportSize(viewport);
 }
 
-async function shootAll(page: Page, suffix: string): Promise<void> {
+async function shootVariants(page: Page, name: string): Promise<void> {
+  for (const [infix, { viewport }] of [
+    ["-phone", PHONE],
+    ["", SMALL_LAPTOP],
+  ] as const) {
+    await page.setViewportSize(viewport);
+    for (const colorScheme of ["dark", "light"] as const) {
+      await page.emulateMedia({ colorScheme });
+      await shoot(page, `${name}${infix}-${colorScheme}`);
+    }
+  }
+}
+
+async function shootAll(page: Page): Promise<void> {
   for (const [name, path] of Object.entries(VIEWS)) {
-    if (!isWanted(`${name}-${suffix}`)) continue;
+    if (!isWanted(name)) continue;
     await visit(page, path);
-    await shoot(page, `${name}-${suffix}`);
+    await shootVariants(page, name);
   }
   for (const [name, [path, button]] of Object.entries(DIALOGS)) {
-    if (!isWanted(`${name}-${suffix}`)) continue;
+    if (!isWanted(name)) continue;
     await visit(page, path);
     await page.getByRole("button", { name: button, exact: true }).click();
     await page.getByRole("dialog").waitFor();
-    await shoot(page, `${name}-${suffix}`);
+    await shootVariants(page, name);
   }
 }
 
@@ -77,21 +92,11 @@ async function main(): Promise<void> {
   const stop = new AbortController();
   await seedShop(demo);
   await openTransaction(demo.connect("billing"), "billing-worker-1");
-  runShop(demo, 5, stop.signal);
+  runShop(demo, Number(values.traffic), stop.signal);
   // The charts and trends need some history.
   await delay(Number(values.seconds) * 1000);
-  for (const [prefix, { viewport }] of [
-    ["", SMALL_LAPTOP],
-    ["phone-", PHONE],
-  ] as const) {
-    await page.setViewportSize(viewport);
-    for (const colorScheme of ["dark", "light"] as const) {
-      await page.emulateMedia({ colorScheme });
-      await shootAll(page, prefix + colorScheme);
-    }
-  }
+  await shootAll(page);
 
-  await page.setViewportSize(SMALL_LAPTOP.viewport);
   await demo.nodes.kill(3);
   await visit(page, "/brokers");
   await page.getByText("Down", { exact: true }).waitFor();

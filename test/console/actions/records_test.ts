@@ -6,7 +6,7 @@ import type { SchemaType } from "@odradek/serdes";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { eventually } from "../../harness/wait.ts";
-import { sendEach } from "../secured.ts";
+import { ConsoleClient, PASSWORDS, sendEach } from "../secured.ts";
 import { type ConsoleUser, startConsoleUser } from "./console_user.ts";
 
 const test = suite("the console's records in a browser");
@@ -83,6 +83,22 @@ test("a value is encoded although the page cannot look up the schema", async () 
   await user.submit();
   await user.page.unrouteAll();
   assert.match((await newest("counts"))?.value?.note ?? "", /^Avro/);
+});
+
+test("a producer that may not read the schema gets an error, and writes no raw text", async () => {
+  const acl = {
+    principal: "User:guest",
+    host: "*",
+    permission: "allow",
+    operation: "write",
+  } as const;
+  await user.cluster.admin.createAcls([
+    { ...acl, resourceType: "topic", patternType: "literal", resourceName: "counts" },
+  ]);
+  const guest = await ConsoleClient.signedIn(user.api.url, "guest", PASSWORDS.guest);
+  const record = { topic: "counts", key: null, value: "8", headers: [] };
+  await eventually(() => guest.call("records.produce", { ...record, valueFormat: "text" }));
+  assert.match(await guest.call("records.produce", record).then(String, String), /403.+counts/);
 });
 
 test("a Protobuf message is chosen", async () => {
