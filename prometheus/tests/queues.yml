@@ -27,6 +27,22 @@ tests:
         exp_samples:
           - { labels: '{alertname="QueueDeadLetters",queue="again"}', value: 1 }
 
+  - name: dead letters that precede a new queue's first sample fire, for 15 minutes
+    interval: 10s
+    input_series:
+      - { series: 'odradek_queue_jobs{cluster="c",broker="1",queue="new",state="dead"}', values: "_x110 900x120" }
+      - { series: 'odradek_queue_dead_letter_offsets{cluster="c",broker="1",queue="new"}', values: "_x110 900x120" }
+      - { series: 'odradek_queue_jobs{cluster="c",broker="1",queue="clean",state="dead"}', values: "_x110 0x120" }
+      - { series: 'odradek_queue_dead_letter_offsets{cluster="c",broker="1",queue="clean"}', values: "_x110 0x120" }
+    promql_expr_test:
+      - expr: count by (alertname, queue) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="QueueDeadLetters",queue="new"}', value: 1 }
+      - expr: count(ALERTS)
+        eval_time: 35m
+        exp_samples: []
+
   - name: a queue that cannot be read fires or keeps firing, unless that is brief
     interval: 10s
     input_series:

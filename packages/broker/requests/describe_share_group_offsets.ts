@@ -100,7 +100,7 @@ async function describe(
       partitions: partitions.map((partition) => withoutOffsets(partition, failure)),
     });
   }
-  let found = await offsetsOf(services, groupId, wanted);
+  let found = await offsetsOf(services, { groupId, includeLocks }, wanted);
   if (includeLocks)
     found = await mapInSlices(services.clock, found, (one) => withLocks(services, groupId, one));
   return { groupId, topics: [...found, ...unknown, ...denied], ...errorFields(undefined) };
@@ -126,7 +126,7 @@ async function initializedTopics(
 
 async function offsetsOf(
   services: DescribeServices,
-  groupId: string,
+  { groupId, includeLocks }: { readonly groupId: string; readonly includeLocks: boolean },
   wanted: readonly WantedTopic[],
 ): Promise<TopicOffsets[]> {
   // Later slices do not wait for the retries of an outage again.
@@ -155,7 +155,10 @@ async function offsetsOf(
   return wanted.map(({ topic }, i) => ({
     topicName: topic.name,
     topicId: topic.id,
-    partitions: (byTopic[i] ?? []).map((one) => offsets(one.partition, one.summary, ends.get(one))),
+    partitions: (byTopic[i] ?? []).map((one) => ({
+      ...offsets(one.partition, one.summary, ends.get(one)),
+      ...(includeLocks && { finishedOffsets: finishedOffsetsOf(one.summary) }),
+    })),
   }));
 }
 
@@ -174,6 +177,11 @@ async function withLocks(
     return { ...one, acquiredRecords, firstWaitingOffset: BigInt(firstWaitingOffset) };
   });
   return { ...topic, partitions };
+}
+
+function finishedOffsetsOf(summary: CallOutcome<StateSummary>): bigint {
+  if (isRefused(summary)) return -1n;
+  return BigInt(Math.max(0, summary.startOffset) + Math.max(0, summary.deliveryCompleteCount));
 }
 
 function hasLag(summary: CallOutcome<StateSummary>): boolean {

@@ -9,6 +9,8 @@ export interface LeaderLocks {
   readonly acquired: number;
   /** Undefined: the leader has no state in memory. */
   readonly firstWaitingOffset: number | undefined;
+  /** Unlike the end offset minus the lag, it does not vary with the records that arrive. */
+  readonly finished: number | undefined;
 }
 
 /** By `keyOf`. It omits the partitions whose leader is unreachable, Kafka or an older release. */
@@ -30,11 +32,13 @@ export async function readLocks(
     const asking = cluster.ask({ node }, DescribeShareGroupOffsets, request);
     const described = (await ifResponding(cluster, asking))?.groups[0]?.topics ?? [];
     for (const { topicName: topic, partitions: rows } of described) {
-      for (const { partitionIndex: partition, acquiredRecords, firstWaitingOffset } of rows) {
+      for (const row of rows) {
+        const { partitionIndex: partition, acquiredRecords, firstWaitingOffset } = row;
         if (acquiredRecords < 0) continue;
         locks.set(keyOf({ topic, partition }), {
           acquired: acquiredRecords,
           firstWaitingOffset: firstWaitingOffset < 0n ? undefined : safeInteger(firstWaitingOffset),
+          finished: row.finishedOffsets < 0n ? undefined : safeInteger(row.finishedOffsets),
         });
       }
     }

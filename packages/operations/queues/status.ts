@@ -139,15 +139,9 @@ async function readReady(reading: Reading, startsAtEarliest: boolean) {
     // Without the leader's state, the group counts as if it had finished its records in order.
     const first = own?.firstWaitingOffset ?? range.end - open;
     const offset = Math.max(first, range.start, startOffset ?? 0);
-    return {
-      topic,
-      partition,
-      offset,
-      running,
-      waiting: open - running,
-      finished: range.end - open,
-    };
+    return { topic, partition, offset, running, waiting: open - running };
   });
+  const finished = offsets.flatMap((one) => locks.get(keyOf(one))?.finished ?? []);
   const behind = rows.filter(({ waiting }) => waiting > 0);
   const ages = await agesOf(reading, behind);
   const unknown = offsets.filter((one) => !locks.has(keyOf(one))).map(placeName);
@@ -160,7 +154,8 @@ async function readReady(reading: Reading, startsAtEarliest: boolean) {
     waiting: sum(behind.map(({ waiting }, i) => (ages[i] === null ? 0 : waiting))),
     running: unknown.length > 0 ? null : sum(rows.map(({ running }) => running)),
     oldestSeconds: longestSeconds(ages),
-    finished: sum(rows.map(({ finished }) => finished)),
+    // A partial sum would look like progress.
+    finished: finished.length < offsets.length ? null : sum(finished),
   };
 }
 

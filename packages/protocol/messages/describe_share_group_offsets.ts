@@ -11,7 +11,12 @@ import {
   string,
   uuid,
 } from "../schema/mod.ts";
-import { acquiredRecords, firstWaitingOffset, includeLocks } from "./odradek/share_locks.ts";
+import {
+  acquiredRecords,
+  finishedOffsets,
+  firstWaitingOffset,
+  includeLocks,
+} from "./odradek/share_locks.ts";
 
 const describedPartition = {
   partitionIndex: int32,
@@ -24,6 +29,7 @@ const describedPartition = {
   errorMessage: string.nullable().default(null),
   acquiredRecords,
   firstWaitingOffset,
+  finishedOffsets,
 };
 
 export const DescribeShareGroupOffsets = api({

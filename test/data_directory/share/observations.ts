@@ -34,7 +34,7 @@ async function whenLoaded(groupId: string, describe: () => Promise<unknown>): Pr
   return JSON.parse(text, (key, value: unknown) => {
     if (key === "errorMessage") return undefined;
     // The defaults of Odradek's tagged fields, which are not on the wire.
-    if (/^(version|acquiredRecords|firstWaitingOffset)$/.test(key) && value === -1)
+    if (/^(version|acquiredRecords|firstWaitingOffset|finishedOffsets)$/.test(key) && value === -1)
       return undefined;
     // The brokers list partitions in different orders.
     const isUnordered = Array.isArray(value) && key !== "stateBatches";

@@ -334,8 +334,9 @@ groups:
         annotations:
           summary: Hanging transactions block read_committed consumers of {{ $value }} partitions led by {{ $labels.broker }}
           description: Run `odradek transactions find-hanging --broker-id` with the node.id of this broker. Abort only the transactions that it lists, since others may still commit.
+      # The second part covers the letters that precede a queue's first sample.
       - alert: QueueDeadLetters
-        expr: max by (cluster, queue) (odradek_queue_dead_letter_offsets) - min by (cluster, queue) (min_over_time(odradek_queue_dead_letter_offsets[15m])) > 0
+        expr: max by (cluster, queue) (odradek_queue_dead_letter_offsets) - min by (cluster, queue) (min_over_time(odradek_queue_dead_letter_offsets[15m])) > 0 or (max by (cluster, queue) (odradek_queue_jobs{state="dead"}) > 0 unless max by (cluster, queue) (last_over_time(odradek_queue_dead_letter_offsets[15m] offset 15m)))
         for: 10s
         labels: { severity: warning }
         annotations:
