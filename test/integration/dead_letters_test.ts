@@ -13,16 +13,20 @@ import {
   type ConsumerRecord,
   DEAD_LETTER_HEADERS,
   json,
+  Rejected,
   text,
   topic,
 } from "@odradek/client";
+import { ShareConsumer } from "@odradek/client/queue/share_consumer";
 import type { Letter } from "@odradek/operations/dead_letters/letter";
 import { SourceRecords } from "@odradek/operations/dead_letters/source_records";
+import { JOB_HEADERS, queueNames } from "@odradek/protocol/queues/names";
 import { startBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { root } from "../harness/folders.ts";
+import { until } from "../harness/wait.ts";
 
 interface House {
   node: TestCluster;
@@ -240,6 +244,36 @@ test("a broker's dead letter gets its headers back, or a warning", async (house)
   assert.equal(
     others.map(({ headers }) => headers.length),
     [0, 0, 0],
+  );
+});
+
+test("a broker's dead letter of a delayed job keeps its headers", async (house) => {
+  const { kafka } = house;
+  const { due, deadLetters } = queueNames("mailers");
+  await using scheduler = kafka.queue("mailers");
+  void scheduler.schedule();
+  await until(() => scheduler.health === "reading");
+  const kept = [
+    { key: "tenant", value: "a" },
+    { key: JOB_HEADERS.topic, value: "orders" },
+  ];
+  const headers = [...kept, { key: JOB_HEADERS.failures, value: "9" }];
+  await kafka.producer().send({ topic: due, value: "job", headers });
+  const stop = new AbortController();
+  const reject = (): never => {
+    stop.abort();
+    throw new Rejected("on purpose");
+  };
+  await new ShareConsumer(kafka, "mailers").run(topic(due), reject, { signal: stop.signal });
+  await recordsOf(house, deadLetters, 1);
+  // The scheduler does this within 30 s.
+  await kafka.admin.deleteRecords([{ topic: due, partition: 0, offset: 1 }]);
+  const { remarks } = await said(house, "resend", "--topic", deadLetters, "--execute");
+  assert.not.match(remarks, "without headers");
+  const [resent] = await recordsOf(house, due, 1);
+  assert.equal(
+    resent?.headers.map(({ key, value }) => ({ key, value: Buffer.from(value ?? []).toString() })),
+    kept,
   );
 });
 

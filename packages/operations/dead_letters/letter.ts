@@ -3,6 +3,7 @@
 
 import { type ConsumerRecord, DEAD_LETTER_HEADERS, type ProducerRecord } from "@odradek/client";
 import { isWithoutValue } from "@odradek/client/groups/running/dead_letters";
+import { JOB_HEADERS } from "@odradek/protocol/queues/names";
 
 export interface Letter {
   readonly record: ConsumerRecord;
@@ -20,7 +21,7 @@ export interface Letter {
   readonly isIncomplete: boolean;
   /** The letter of a streams timer, window or join. Its source is a changelog, not an input. */
   readonly isCallback: boolean;
-  /** Whether a broker wrote the letter, which omits the record's headers and timestamp. */
+  /** Whether a broker wrote the letter, and has omitted the record's headers and timestamp. */
   readonly lacksHeaders: boolean;
 }
 
@@ -49,7 +50,9 @@ export function letterOf(record: ConsumerRecord): Letter | undefined {
     isIncomplete: record.value === null && (record.key === null || isWithoutValue(reason)),
     isCallback: texts.get(DEAD_LETTER_HEADERS.offset) === "-1",
     lacksHeaders:
-      texts.has(DEAD_LETTER_HEADERS.deliveryCount) && !texts.has(DEAD_LETTER_HEADERS.timestamp),
+      texts.has(DEAD_LETTER_HEADERS.deliveryCount) &&
+      !texts.has(DEAD_LETTER_HEADERS.timestamp) &&
+      !record.headers.some(({ key }) => key === JOB_HEADERS.topic),
   };
 }
 

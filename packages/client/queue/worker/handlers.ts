@@ -233,7 +233,7 @@ export class QueueHandlers implements TaskSource<QueueTask>, DeliveryHandlers {
     }
     if (this.#deliveriesLeft(task) === 0) {
       const { deliveryCount } = task.work.lock;
-      // The broker's letter for a record of the due topic would lack the job's origin.
+      // The broker's letter would name the due topic as the job's origin.
       if (!store.setup.brokerKeepsJobs || task.work.record.topic === store.setup.names.due) {
         const why = `${deliveryCount - 1} deliveries have ended in a crash, stop or lost lock`;
         return this.giveUp(task, { error: new Error(why), deliveryCount: task.deliveryCount - 1 });

@@ -3,6 +3,7 @@
 import { type Clock, Fault, onAbort, type PartitionRef, reason, sleep } from "@odradek/base";
 import { exponentialBackoff } from "@odradek/base/async/backoff";
 import type { RareLines } from "@odradek/network";
+import { queueOfTopic } from "@odradek/protocol/queues/names";
 import { Refusal } from "@odradek/protocol/refusal";
 import { type DeadLetterConfig, shareGroupConfig } from "../../../groups/share/config.ts";
 import type { ReadableLog } from "../../../replica/reading/log_reader.ts";
@@ -18,7 +19,7 @@ import {
   produceTo,
 } from "./destination.ts";
 import { letterBatch } from "./records.ts";
-import { readSources, type SourceLimits, type SourceRecord } from "./sources.ts";
+import { readSources, type SourceOptions, type SourceRecord } from "./sources.ts";
 
 export interface DeadLetterProducerOptions extends DestinationServices {
   /** The log of a partition that this reactor owns. */
@@ -136,7 +137,8 @@ export class DeadLetterProducer implements DeadLetterQueue {
     const destination = await destinationOf(this.#options, config, ref.partition);
     const letters = backlog.peek(LETTERS_MAX);
     const offsets = letters.map(({ offset }) => offset);
-    const sources = config.copiesRecord ? await this.#read(ref, offsets, destination) : undefined;
+    const options = { ...destination, copiesHeaders: queueOfTopic(topic) !== undefined };
+    const sources = config.copiesRecord ? await this.#read(ref, offsets, options) : undefined;
     if (backlog.size === 0) return;
     const batch = await letterBatch(letters, { topic, sources, destination, clock });
     if (backlog.size === 0) return;
@@ -154,11 +156,11 @@ export class DeadLetterProducer implements DeadLetterQueue {
   #read(
     ref: PartitionRef,
     offsets: readonly number[],
-    limits: SourceLimits,
+    options: SourceOptions,
   ): Promise<readonly SourceRecord[]> {
     const log = this.#options.logOf(ref);
     if (log === undefined) throw new Fault("disk", "the source partition is not open");
-    return readSources(log, offsets, limits);
+    return readSources(log, offsets, options);
   }
 }
 

@@ -40,7 +40,7 @@ const MESSAGES: Readonly<Record<DeadLetterRange["cause"], string>> = {
 
 /** Upper limits of the lengths, deltas and attributes in a record, and in one of its headers. */
 const RECORD_OVERHEAD_BYTES = 24;
-const HEADER_OVERHEAD_BYTES = 4;
+const HEADER_OVERHEAD_BYTES = 6;
 /** Compression can enlarge records: snappy by up to a sixth, and any codec by its framing. */
 const GROWTH_MAX = 7 / 6;
 const FRAMING_BYTES_MAX = 64;
@@ -60,14 +60,16 @@ export async function letterBatch(
   for (const [i, letter] of letters.slice(0, sources?.length).entries()) {
     const headers = headersOf(letter, topic);
     let source = sources?.[i];
-    if (typeof source === "object" && sizeBytes + sizeOf({ ...source, headers }) > bytesMax) {
+    if (typeof source === "object")
+      source = { ...source, headers: [...source.headers, ...headers] };
+    if (typeof source === "object" && sizeBytes + sizeOf(source) > bytesMax) {
       if (i > 0) break;
-      const bytes = await compressedBatch({ ...source, headers }, options);
+      const bytes = await compressedBatch(source, options);
       if (bytes !== undefined) return { bytes, count: 1, incomplete };
       // A record that can never fit would block the share partition permanently.
       source = "too large";
     }
-    const record = typeof source === "object" ? { ...source, headers } : { headers };
+    const record = typeof source === "object" ? source : { headers };
     sizeBytes += sizeOf(record);
     if (sizeBytes > bytesMax && i > 0) break;
     records.push(record);
@@ -85,7 +87,7 @@ function uncompressedBytesMax({ bytesMax, compression }: DeadLetterDestination):
 
 /** Uses the topic's codec, or else the source's. Undefined: the record does not fit. */
 async function compressedBatch(
-  record: RecordDraft & SourceContent,
+  record: SourceContent,
   { destination, clock }: LetterBatchOptions,
 ): Promise<Uint8Array | undefined> {
   const { codec, level } = codecFor(record, destination.compression);
@@ -118,7 +120,8 @@ function headersOf({ range, offset }: PendingLetter, topic: string): RecordDraft
 
 function sizeOf({ key, value, headers = [] }: RecordDraft): number {
   return headers.reduce(
-    (sum, header) => sum + HEADER_OVERHEAD_BYTES + header.key.length + (header.value?.length ?? 0),
+    (sum, header) =>
+      sum + HEADER_OVERHEAD_BYTES + Buffer.byteLength(header.key) + (header.value?.length ?? 0),
     RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0),
   );
 }

@@ -1,26 +1,41 @@
 // Reads the keys and values that dead letters copy from the source partition.
 
 import { Fault } from "@odradek/base";
+import { JOB_HEADERS } from "@odradek/protocol/queues/names";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { readLargeBatch } from "@odradek/protocol/records/large_batch";
 import type { LargeRecord } from "@odradek/protocol/records/large_record";
-import { RecordCursor, smallRecordBytes } from "@odradek/protocol/records/record";
+import {
+  RecordCursor,
+  type RecordHeader,
+  smallRecordBytes,
+} from "@odradek/protocol/records/record";
 import { Refusal } from "@odradek/protocol/refusal";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import type { ReadableLog } from "../../../replica/reading/log_reader.ts";
 import type { DeadLetterDestination } from "./destination.ts";
 
-export type SourceLimits = Pick<DeadLetterDestination, "bytesMax" | "decompressedBytesMax">;
+export interface SourceOptions
+  extends Pick<DeadLetterDestination, "bytesMax" | "decompressedBytesMax"> {
+  /** Whether the source is a queue's due topic, which is trimmed before a letter can be resent. */
+  readonly copiesHeaders: boolean;
+}
 
 export interface SourceContent {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
+  readonly headers: readonly RecordHeader[];
   /** The compression codec of its batch. */
   readonly codec: number;
 }
 
 /** The content of a record, or why a dead letter cannot have it. */
 export type SourceRecord = SourceContent | "no longer in the log" | "too large" | "corrupt";
+
+/** Decoded headers take many times their size. */
+const HEADER_BYTES_MAX = 64 * 1024;
+/** A resent job gets all its attempts again. */
+const COUNT_HEADERS: ReadonlySet<string> = new Set([JOB_HEADERS.failures, JOB_HEADERS.passes]);
 
 /**
  * Returns the records at the first of `offsets`, which ascend: at least one, and no more once their
@@ -29,9 +44,9 @@ export type SourceRecord = SourceContent | "no longer in the log" | "too large" 
 export async function readSources(
   log: ReadableLog,
   offsets: readonly number[],
-  limits: SourceLimits,
+  options: SourceOptions,
 ): Promise<readonly SourceRecord[]> {
-  const reading = new SourceReading(offsets, limits);
+  const reading = new SourceReading(offsets, options);
   for (let offset = reading.wanted; offset !== undefined; offset = reading.wanted) {
     try {
       const batch = await batchAt(log, offset);
@@ -72,9 +87,12 @@ class SourceReading {
   readonly #offsets: readonly number[];
   readonly #bytesMax: number;
   readonly #recordBytesMax: number;
+  readonly #copiesHeaders: boolean;
   #bytes = 0;
 
-  constructor(offsets: readonly number[], { bytesMax, decompressedBytesMax }: SourceLimits) {
+  constructor(offsets: readonly number[], options: SourceOptions) {
+    const { bytesMax, decompressedBytesMax } = options;
+    this.#copiesHeaders = options.copiesHeaders;
     this.#offsets = offsets;
     this.#bytesMax = bytesMax;
     this.#recordBytesMax = Math.max(bytesMax, decompressedBytesMax);
@@ -109,6 +127,7 @@ class SourceReading {
       this.found.push({
         key: key && new Uint8Array(key),
         value: value && new Uint8Array(value),
+        headers: this.#copiesHeaders ? jobHeadersAt(cursor) : [],
         codec,
       });
       this.#bytes += cursor.sizeBytes;
@@ -133,4 +152,12 @@ class SourceReading {
     this.skipTo(offset, "no longer in the log");
     return this.wanted === offset;
   }
+}
+
+function jobHeadersAt(cursor: RecordCursor): RecordHeader[] {
+  if (cursor.headerBytes.length > HEADER_BYTES_MAX) return [];
+  return cursor
+    .headers()
+    .filter(({ key }) => !COUNT_HEADERS.has(key) && !key.startsWith("__dlq."))
+    .map(({ key, value }) => ({ key, value: value && new Uint8Array(value) }));
 }
