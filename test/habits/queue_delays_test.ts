@@ -2,6 +2,7 @@
 // Runs in test:full.
 
 import { type QueueRunOptions, type Topic, text, topic, unwrap } from "@odradek/client";
+import { Produce } from "@odradek/protocol/messages/produce";
 import { queueNames } from "@odradek/protocol/queues/names";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -256,6 +257,25 @@ test("a queue without a known job topic has three replicas", () =>
     3,
     { "default.replication.factor": "1" },
   ));
+
+test("the health of schedule shows a lost cluster, and jobs that cannot be moved", () =>
+  Stage.run(async (stage) => {
+    const { scenario } = stage;
+    const client = scenario.client("scheduler");
+    const scheduler = client.kafka.queue(GROUP);
+    void scheduler.schedule();
+    const untilHealth = (health: string) => scenario.until(() => scheduler.health === health);
+    await untilHealth("reading");
+    scenario.isolate("scheduler");
+    await untilHealth("unreachable");
+    scenario.isolate();
+    await untilHealth("reading");
+    const repair = client.intercept(Produce, "request lost");
+    await scenario.write("a", 0, NAMES.delayed);
+    await untilHealth("stuck");
+    repair();
+    await untilHealth("reading");
+  }));
 
 test("a queue continues after its topics are deleted", () =>
   Stage.run(async (stage) => {

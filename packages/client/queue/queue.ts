@@ -125,8 +125,7 @@ export class Queue implements AsyncDisposable {
     this.#checkIdle();
     await this.#perform({
       get health(): ConsumerHealth {
-        if (store.setup.isStuck) return "stuck";
-        return store.isScheduling ? "reading" : "joining";
+        return store.health;
       },
       async run(): Promise<void> {
         try {

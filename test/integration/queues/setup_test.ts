@@ -70,6 +70,10 @@ const DENIALS: [Pick<Acl, "resourceType" | "resourceName" | "operation">, string
   [{ resourceType: "topic", resourceName: DELAYED, operation: "delete" }, 'DELETE on topic "queue'],
   [{ resourceType: "topic", resourceName: DUE, operation: "delete" }, `DELETE on topic "${DUE}"`],
   [
+    { resourceType: "topic", resourceName: DELAYED, operation: "describe-configs" },
+    `DESCRIBE_CONFIGS on topic "${DELAYED}"`,
+  ],
+  [
     { resourceType: "group", resourceName: "queue.workers.scheduler", operation: "describe" },
     'READ on group "queue.workers.scheduler"',
   ],
@@ -92,8 +96,8 @@ for (const [acl, permission] of DENIALS) {
 test("the permissions of the manual suffice for a retry and a dead letter", async () => {
   await using b = await QueueBench.start({ config: AUTHORIZER });
   const needs = [
-    ["topic", DELAYED, ["create", "read", "write", "delete"]],
-    ["topic", "queue.workers.due", ["create", "read", "write", "delete"]],
+    ["topic", DELAYED, ["create", "read", "write", "delete", "describe-configs"]],
+    ["topic", DUE, ["create", "read", "write", "delete", "describe-configs"]],
     ["topic", "dlq.workers", ["create", "write"]],
     ["group", GROUP, ["read", "describe-configs", "alter-configs"]],
     ["group", "queue.workers.scheduler", ["read"]],
@@ -148,6 +152,20 @@ test("a due topic that would delete jobs is an error", async () => {
   await using b = await QueueBench.start();
   await b.kafka.admin.createTopics([{ name: DUE }]);
   assert.match((await errorOf(b.worker().running)).message, /\.due" .*: set retention.ms=-1/);
+});
+
+test("a worker that cannot read the retention of an existing topic takes no job", async () => {
+  await using b = await QueueBench.start({ config: AUTHORIZER });
+  await b.kafka.admin.createTopics([{ name: DUE }]);
+  const acl = { resourceType: "topic", resourceName: DUE, principal: "User:*" } as const;
+  const operations = ["read", "write", "delete"] as const;
+  await b.kafka.admin.createAcls(
+    operations.map((operation) => ({ ...acl, operation, permission: "allow" })),
+  );
+  const worker = b.worker();
+  await until(() => worker.queue.health === "ended" || worker.calls.length > 0);
+  assert.is(worker.calls.length, 0);
+  assert.match((await errorOf(worker.running)).message, `DESCRIBE_CONFIGS on topic "${DUE}"`);
 });
 
 test("schedule has brokers write dead letters to a topic that it cannot describe", async () => {

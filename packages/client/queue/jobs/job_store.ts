@@ -1,6 +1,7 @@
 // What a queue keeps outside its job topics: the delay, due and dead-letter topics, and the
 // scheduler that moves jobs among them.
 
+import type { ConsumerHealth } from "../../groups/consumer_state.ts";
 import { explained } from "../unsupported.ts";
 import { JobWriter } from "./job_writer.ts";
 import { Scheduler } from "./scheduler.ts";
@@ -22,6 +23,10 @@ export class JobStore {
 
   get isScheduling(): boolean {
     return this.#scheduler?.hasJoined === true;
+  }
+
+  get health(): ConsumerHealth {
+    return this.setup.isStuck ? "stuck" : (this.#scheduler?.health ?? "joining");
   }
 
   /** Settles when this worker's moves in progress are committed; undefined: there is none. */

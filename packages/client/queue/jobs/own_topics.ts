@@ -17,7 +17,7 @@ export interface OwnTopic extends NewTopic {
 export interface FoundTopic {
   readonly name: string;
   readonly partitions: number;
-  /** Whether the user may read its configs, which a queue does not require. */
+  /** Whether the user may read its configs, which a dead-letter topic does not require. */
   readonly isDescribable: boolean;
 }
 
@@ -34,14 +34,16 @@ const KEEPS_JOBS = { "cleanup.policy": "delete", "retention.ms": "-1", "retentio
 const COMMON = { ...KEEPS_JOBS, "max.message.bytes": String(32 * 1024 * 1024) };
 /** The scheduler deletes finished records. Small segments free the space soon after. */
 const TRIMMED = { ...COMMON, "segment.bytes": String(64 * 1024 * 1024) };
+/** Without DESCRIBE_CONFIGS, a retention that deletes waiting jobs would go unnoticed. */
+const TRIMMED_NEEDS = ["READ", "WRITE", "DELETE", "DESCRIBE_CONFIGS"] as const;
 
 export function delayTopic(name: string): OwnTopic {
   const configs = { ...TRIMMED, "message.timestamp.type": "CreateTime" };
-  return { name, partitions: RUNG_COUNT, configs, needs: ["READ", "WRITE", "DELETE"] };
+  return { name, partitions: RUNG_COUNT, configs, needs: TRIMMED_NEEDS };
 }
 
 export function dueTopic(name: string): OwnTopic {
-  return { name, partitions: 1, configs: TRIMMED, needs: ["READ", "WRITE", "DELETE"] };
+  return { name, partitions: 1, configs: TRIMMED, needs: TRIMMED_NEEDS };
 }
 
 /** Brokers that write no dead letters themselves reject the config that allows it. */

@@ -9,6 +9,7 @@ import { within } from "@odradek/base/async/deadline";
 import { deleteRecords } from "../../admin/topics.ts";
 import type { Connections } from "../../cluster/connections.ts";
 import type { RecordEvents } from "../../consumer/records/record_events.ts";
+import type { ConsumerHealth } from "../../groups/consumer_state.ts";
 import { GroupConsumer } from "../../groups/group_consumer.ts";
 import type { Rebalance } from "../../groups/rebalancing.ts";
 import { BrokerRefused, mayRetry } from "../../refused.ts";
@@ -39,6 +40,8 @@ const COMMIT_BACKOFF_MS = 50;
 const TRIM_INTERVAL_MS = 30_000;
 /** A rung waits for the dead-letter topic about as patiently as for the queue's other topics. */
 const LETTER_TIMEOUT_MS = 24 * 3_600_000;
+/** It exceeds the rebalance after another member's crash, during which commits fail. */
+const STUCK_MOVE_MS = 2 * SESSION_TIMEOUT_MS;
 const CLOSE_STEP_MS_MAX = 2000;
 const REBALANCE_ERRORS: ReadonlySet<string> = new Set([
   "REBALANCE_IN_PROGRESS",
@@ -54,6 +57,8 @@ export class Scheduler {
   /** By partition. */
   readonly #rungs = new Map<number, Rung>();
   readonly #moves = new Set<Promise<void>>();
+  /** Monotonic ms at which each move in progress began, including the check of its ownership. */
+  readonly #movingSinceMs = new Map<readonly RungJob[], number>();
   /** The committed offsets whose records are not deleted yet, by partition. */
   readonly #untrimmed = new Map<number, number>();
   #topicId: Uuid | undefined;
@@ -77,6 +82,13 @@ export class Scheduler {
   /** False at first: an empty group waits `group.initial.rebalance.delay.ms` for more members. */
   get hasJoined(): boolean {
     return (this.#hasJoined ||= this.#consumer.health === "reading");
+  }
+
+  get health(): ConsumerHealth {
+    if (this.#consumer.health === "unreachable") return "unreachable";
+    const beforeMs = this.#options.cluster.clock.monotonic() - STUCK_MOVE_MS;
+    if (this.#movingSinceMs.values().some((ms) => ms <= beforeMs)) return "stuck";
+    return this.hasJoined ? "reading" : "joining";
   }
 
   /** Settles when the moves in progress are committed; undefined: there is none. */
@@ -128,7 +140,10 @@ export class Scheduler {
 
   #rungOf(partition: number): Rung {
     const { cluster } = this.#options;
-    const move = (jobs: readonly RungJob[], signal: AbortSignal) => this.#move(jobs, signal);
+    const move = (jobs: readonly RungJob[], signal: AbortSignal): Promise<void> => {
+      this.#movingSinceMs.set(jobs, cluster.clock.monotonic());
+      return this.#move(jobs, signal).finally(() => this.#movingSinceMs.delete(jobs));
+    };
     return this.#rungs.getOrInsertComputed(partition, () => new Rung({ cluster, partition, move }));
   }
 
