@@ -162,3 +162,9 @@ export function inSyncMinOf({ replicas, adding }: PartitionImage, wanted: number
 export function isActive(broker: BrokerImage): boolean {
   return !broker.isFenced && !broker.isInControlledShutdown;
 }
+
+/** Whether the controller may elect the replica although unclean elections are disabled. */
+export function isElectable(image: PartitionImage, id: NodeId): boolean {
+  const { isr, eligibleLeaderReplicas, lastKnownElr } = image;
+  return isr.includes(id) || eligibleLeaderReplicas.includes(id) || lastKnownElr.includes(id);
+}

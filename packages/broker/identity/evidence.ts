@@ -10,6 +10,7 @@ import {
 } from "@odradek/log/directories/mod";
 import {
   type ClusterImage,
+  isElectable,
   isUnassigned,
   LOST_DIRECTORY,
   type PartitionImage,
@@ -23,7 +24,6 @@ import type { Evidence } from "../directories/recovery_table.ts";
 import type { NamedReplica } from "../partitions/opening/replica_log.ts";
 import type { FoundDirectory } from "./found_directory.ts";
 import { parseMarkName, readMark } from "./incomplete_marks.ts";
-import { isNextInLine } from "./withholding.ts";
 
 export interface EvidenceOptions {
   readonly nodeId: NodeId;
@@ -136,7 +136,7 @@ function evidenceOf(
     hasOfflineDirectory,
     // Only the ELR proves that the broker is back with the log directories of its last run.
     mayLeadUnverified:
-      isNextInLine(image, nodeId) && !image.eligibleLeaderReplicas.includes(nodeId),
+      isElectable(image, nodeId) && !image.eligibleLeaderReplicas.includes(nodeId),
     wasDeleted: home === undefined && directories.some(isDeletedFrom),
     isUnfinishedMove: home?.unfinishedMoves?.has(name) === true,
     isOutdatedCopy: home !== undefined && isOutdatedCopy(home, image, nodeId),

@@ -10,7 +10,12 @@ import {
   readTopicId,
   retireDirectory,
 } from "@odradek/log/directories/mod";
-import { type ClusterImage, isUnassigned, type PartitionImage } from "@odradek/metadata";
+import {
+  type ClusterImage,
+  isElectable,
+  isUnassigned,
+  type PartitionImage,
+} from "@odradek/metadata";
 import type { Logger } from "@odradek/network";
 import type { CheckpointEntry } from "../directories/checkpoint_files.ts";
 import {
@@ -21,7 +26,6 @@ import {
 } from "../directories/log_directories.ts";
 import type { NamedReplica } from "../partitions/opening/replica_log.ts";
 import type { FoundDirectory } from "./found_directory.ts";
-import { isNextInLine } from "./withholding.ts";
 
 export interface RestorationOptions {
   readonly nodeId: NodeId;
@@ -130,7 +134,7 @@ async function obstacleTo(stray: Stray, options: RestorationOptions): Promise<st
  */
 async function mustRefetch(stray: Stray, { files, nodeId }: RestorationOptions): Promise<boolean> {
   const { image, directory, topic, partition, path } = stray;
-  const [isNext, hasLeader] = [isNextInLine(image, nodeId), image.leader >= 0];
+  const [isNext, hasLeader] = [isElectable(image, nodeId), image.leader >= 0];
   if (image.replicas.length === 1 || (isNext && !hasLeader)) return false;
   if (!isNext && (hasLeader || image.adding.includes(nodeId))) return true;
   // The checkpoint is that of another topic with this name, or else of a log that was removed.

@@ -20,6 +20,7 @@ import type { NodeId } from "@odradek/base";
 import {
   type ClusterImage,
   isActive,
+  isElectable,
   isOnDisk,
   LOST_DIRECTORY,
   type PartitionImage,
@@ -56,17 +57,12 @@ export function areOthersLost(
   return leader < 0 && replicas.every((id, i) => id === nodeId || isLost(id, i));
 }
 
-/** Whether the controller may elect the replica although unclean elections are disabled. */
-export function isNextInLine(image: PartitionImage, nodeId: NodeId): boolean {
-  return [...image.isr, ...image.eligibleLeaderReplicas, ...image.lastKnownElr].includes(nodeId);
-}
-
 export function verdictOf(status: IncompleteStatus): Withholding {
   const { nodeId, image, brokers, hasCaughtUp, allowsUnclean, othersLostMs } = status;
   const { leader, replicas, isr } = image;
   if (hasCaughtUp || (replicas.length === 1 && !status.mayReturn)) return "complete";
   if (leader >= 0 && isr.includes(nodeId)) return "complete";
-  const isNext = isNextInLine(image, nodeId);
+  const isNext = isElectable(image, nodeId);
   if (leader >= 0) return isNext ? "withheld" : "released";
   if (isNext && !status.mayReturn && othersLostMs >= OTHERS_LOST_MS_MIN) return "released";
   const canOtherLead = replicas.some((id) => {

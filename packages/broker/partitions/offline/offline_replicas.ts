@@ -10,6 +10,7 @@ import {
   ELIGIBLE_LEADERS,
   hasDirectories,
   inSyncMinOf,
+  isElectable,
   LOST_DIRECTORY,
   type PartitionImage,
 } from "@odradek/metadata";
@@ -20,7 +21,6 @@ import type { PartitionTable } from "../partition_table.ts";
 import type { PartitionsOptions } from "../partitions_options.ts";
 import {
   hasRecovered,
-  isElectable,
   mustWithdraw,
   newOutage,
   type Outage,

@@ -101,9 +101,3 @@ export function hasRecovered(outage: Outage, status: ReplicaStatus, endOffset: n
   // A leader that serves only reads and deletions is better than no leader.
   return image.leader < 0 || (!isFull && quietMs >= RETURN_MS);
 }
-
-/** Whether the controller would regard the replica as having all committed records. */
-export function isElectable(image: PartitionImage, nodeId: NodeId): boolean {
-  const { leader, isr, eligibleLeaderReplicas, lastKnownElr } = image;
-  return [leader, ...isr, ...eligibleLeaderReplicas, ...lastKnownElr].includes(nodeId);
-}

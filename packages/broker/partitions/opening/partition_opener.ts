@@ -6,6 +6,7 @@ import { offsetsKey, partitionDirectoryName, PartitionLog, resumedState } from "
 import {
   type ClusterImage,
   hasDirectories,
+  isElectable,
   type PartitionImage,
   type TopicImage,
 } from "@odradek/metadata";
@@ -19,7 +20,6 @@ import {
 import { judgeReplica, NO_HISTORY } from "../../directories/recovery_table.ts";
 import { Replica, type ReplicaContext } from "../../replica/replica.ts";
 import type { OfflineReplicas } from "../offline/offline_replicas.ts";
-import { isElectable } from "../offline/outage.ts";
 import type { PartitionTable } from "../partition_table.ts";
 import type { PartitionsOptions } from "../partitions_options.ts";
 import type { TopicConfigs } from "../topic_configs.ts";

@@ -1,5 +1,5 @@
 // Serves DeleteRecords requests, which delete the records below an offset. The response waits until
-// the leader and all live followers have the new log start offset on disk, and for a tiered topic
+// all live or electable replicas have the new log start offset on disk, and for a tiered topic
 // until the manifest has it.
 
 import { type Clock, Fault } from "@odradek/base";

@@ -9,6 +9,7 @@
 // after the ISR has fetched from it, and other replicas discard what may be uncommitted.
 
 import type { NodeId } from "@odradek/base";
+import { isElectable } from "@odradek/metadata";
 import type { Replica } from "../replica.ts";
 
 /** The offset below which a follower, with this high watermark, has the same copied batches. */
@@ -18,10 +19,8 @@ export function trustedEndOf(
   highWatermark = Infinity,
 ): number {
   if (leadership === undefined || leadership.endOffsetOf(id) >= 0) return Infinity;
-  const { isr, eligibleLeaderReplicas, lastKnownElr } = leadership.image;
   // A follower's high watermark lags, and one that can be elected must keep all committed records.
-  const isElectable = [isr, eligibleLeaderReplicas, lastKnownElr].some((ids) => ids.includes(id));
-  return isElectable ? leadership.startOffset : highWatermark;
+  return isElectable(leadership.image, id) ? leadership.startOffset : highWatermark;
 }
 
 /** Whether every in-sync follower has fetched in this leader epoch. */

@@ -3,6 +3,7 @@
 // are in `in_sync.ts`.
 
 import type { NodeId } from "@odradek/base";
+import { isElectable } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Replica } from "../replica.ts";
 import type { FollowerFetch } from "./progress.ts";
@@ -49,12 +50,16 @@ export function isWaitedFor(replica: Replica, id: NodeId): boolean {
   return leadership?.isWaitedFor(id, replica.moment(leadership)) === true;
 }
 
-/** The lowest log start of all living replicas: none of them has records below it. */
+/**
+ * The lowest log start offset of the live replicas, and of those that can be elected while they are
+ * down. No clean election brings back a record below it.
+ */
 export function lowWatermark({ cluster, leadership, log }: Replica): number {
   const { logStartOffset: startOffset } = log;
   if (cluster === undefined || leadership === undefined) return startOffset;
+  const { image } = leadership;
   const ofFollowers = leadership.followersStart((id) =>
-    cluster.isEligible(leadership.image, id, -1),
+    cluster.isEligible(image, id, -1) || isElectable(image, id)
   );
   return Math.min(startOffset, ofFollowers);
 }

@@ -208,4 +208,20 @@ test("Partition.lowWatermark is where the last of those begins that live", async
   assert.is(lowWatermark(partition), 2);
 });
 
+test("lowWatermark waits for a stopped replica that can still be elected", async () => {
+  const world = simulatedWorld();
+  const cluster = wellCluster({ isEligible: () => false });
+  const partition = await openPartition(world, { image: null, cluster });
+  const alone = { replicas: [1, 2, 3], isr: [1], leaderEpoch: 4 };
+  partition.follow(partitionImage(alone));
+  await world.settle(appendTo(partition, batchOf(["a", "b", "c"]), 1));
+  assert.is(deleteRecordsBefore(partition, 2), 2);
+  const lists = [{ eligibleLeaderReplicas: [2] }, { lastKnownElr: [2] }, {}];
+  const watermarks = lists.map((list, i) => {
+    partition.follow({ ...partitionImage({ ...alone, ...list }), partitionEpoch: i + 1 });
+    return lowWatermark(partition);
+  });
+  assert.equal(watermarks, [0, 0, 2]);
+});
+
 test.run();
