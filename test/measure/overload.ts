@@ -32,7 +32,7 @@ const TOPIC = {
 };
 const CONFIG = ["log.retention.check.interval.ms=1000", "log.segment.delete.delay.ms=0"];
 const IN_FLIGHT = 5;
-/** A node is saturated when two doublings of the load in a row gain less than this. */
+/** A node is saturated when three doublings of the load in a row gain less than this. */
 const GAIN_MIN = 1.1;
 const OVERLOAD_FACTOR = 10;
 const THROUGHPUT_SHARE_MIN = 0.8;
@@ -72,7 +72,7 @@ async function measure(batchBytes: number): Promise<void> {
   };
   console.log(`Batches of ${batchBytes} bytes; the idle node has ${idleMib} MiB`);
   let saturating = await run(1);
-  for (let connections = 2; connections <= 4 * saturating.connections; connections *= 2) {
+  for (let connections = 2; connections <= 8 * saturating.connections; connections *= 2) {
     const step = await run(connections);
     if (step.bytesPerSecond >= GAIN_MIN * saturating.bytesPerSecond) saturating = step;
   }
