@@ -135,8 +135,7 @@ function evidenceOf(
     wasOffline,
     hasOfflineDirectory,
     // Only the ELR proves that the broker is back with the log directories of its last run.
-    mayLeadUnverified:
-      isElectable(image, nodeId) && !image.eligibleLeaderReplicas.includes(nodeId),
+    mayLeadUnverified: isElectable(image, nodeId) && !image.eligibleLeaderReplicas.includes(nodeId),
     wasDeleted: home === undefined && directories.some(isDeletedFrom),
     isUnfinishedMove: home?.unfinishedMoves?.has(name) === true,
     isOutdatedCopy: home !== undefined && isOutdatedCopy(home, image, nodeId),

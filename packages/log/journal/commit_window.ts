@@ -15,6 +15,8 @@ export const WINDOW_MS = { period: 4, afterSlow: 1 } as const;
 /** The longest wait for the responses of busy leaders. */
 export const FETCH_WAIT_MS = 2;
 const SLOW_COMMIT_MS = 2;
+/** The cost of a larger commit follows its size, so a wait would only leave the disk idle. */
+export const WORTHWHILE_BYTES = 128 * 1024;
 /** With each commit, so many requests fewer are expected. */
 const EXPECTATION_DECAY = 1 / 8;
 /**
@@ -35,6 +37,7 @@ export class CommitWindow {
   readonly #clock: Clock;
   /** Requests in the next commit. The appends of one synchronous run count as one request. */
   #requests = 0;
+  #bytes = 0;
   #committedRequests = 0;
   #expectedRequests = 0;
   #isInRequest = false;
@@ -53,11 +56,13 @@ export class CommitWindow {
     this.#clock = clock;
   }
 
-  noteAppend(): void {
-    if (this.#isInRequest) return;
-    this.#isInRequest = true;
-    void RESOLVED.then(this.#endRequest);
-    this.#requests++;
+  noteAppend(sizeBytes: number): void {
+    this.#bytes += sizeBytes;
+    if (!this.#isInRequest) {
+      this.#isInRequest = true;
+      void RESOLVED.then(this.#endRequest);
+      this.#requests++;
+    }
     if (this.#isComplete()) this.#close();
   }
 
@@ -105,6 +110,7 @@ export class CommitWindow {
     this.#expectedFetches = 0;
     this.#committedRequests = this.#requests;
     this.#requests = 0;
+    this.#bytes = 0;
     this.#beganMs = this.#clock.monotonic();
   }
 
@@ -120,6 +126,7 @@ export class CommitWindow {
   }
 
   #isComplete(): boolean {
+    if (this.#bytes >= WORTHWHILE_BYTES) return true;
     return this.#expectedFetches === 0 && this.#requests >= this.#expectedRequests;
   }
 

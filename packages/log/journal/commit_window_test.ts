@@ -4,7 +4,7 @@ import { sleep } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { CommitWindow, FETCH_WAIT_MS, WINDOW_MS } from "./commit_window.ts";
+import { CommitWindow, FETCH_WAIT_MS, WINDOW_MS, WORTHWHILE_BYTES } from "./commit_window.ts";
 
 const test = suite("commit window");
 
@@ -30,11 +30,11 @@ function bench(syncMs: number) {
     isCommitting = false;
   };
   /** Returns the latency. */
-  const request = async (appends = 1) => {
+  const request = async (appends = 1, sizeBytes = 1000) => {
     const beganMs = clock.monotonic();
     const { promise, resolve } = Promise.withResolvers<void>();
     waiting.push(resolve);
-    for (let i = 0; i < appends; i++) window.noteAppend();
+    for (let i = 0; i < appends; i++) window.noteAppend(sizeBytes);
     if (!isCommitting) void commitAll();
     await promise;
     return clock.monotonic() - beganMs;
@@ -92,6 +92,13 @@ test("independent requests share commits on a fast disk, and wait for a limited 
   const latencies = await clock.runFor(Promise.all(sending));
   assert.ok(commits.length <= 200, `${commits.length} commits`);
   assert.ok(Math.max(...latencies) <= WINDOW_MS.period + 0.5);
+});
+
+test("a commit with many bytes does not wait for the other senders", async () => {
+  const { clock, request } = bench(0.5);
+  await clock.runFor(Promise.all([request(), sleep(clock, 0.25).then(() => request())]));
+  assert.is(await clock.runFor(request(8, WORTHWHILE_BYTES / 8)), 0.5);
+  assert.is(await clock.runFor(request(8)), WINDOW_MS.period);
 });
 
 test("a sender whose steps overlap, as in a transaction, rarely waits", async () => {

@@ -75,7 +75,7 @@ export class Journal {
       return this.#reject(writer, endOffset);
     }
     this.#waiting.set(writer, endOffset);
-    this.window.noteAppend();
+    this.window.noteAppend(append.sizeBytes);
     this.#committing ??= this.#commitAll();
   }
 

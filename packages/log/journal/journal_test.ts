@@ -112,6 +112,31 @@ test("the files are reused, and do not grow with what is written", async () => {
   }
 });
 
+test("the release of a long lap is spread over the next one, or ends with the timer", async () => {
+  const lap = { lapBytesMax: 32 << 20 };
+  const { world, logs, events, wait, recover } = await bench(40, lap);
+  const ends = logs.map(() => 1);
+  const segmentSyncs = () => events.syncs.filter((path) => path.endsWith(".log")).length;
+  const appendUntil = async (syncs: number) => {
+    let appends = 0;
+    for (; segmentSyncs() < syncs; appends++) {
+      const i = ends.indexOf(Math.min(...ends));
+      ends[i]++;
+      await world.settle(append(logs[i] as PartitionLog, "x".repeat(100_000)));
+    }
+    return appends;
+  };
+  await appendUntil(1);
+  await wait(1000);
+  assert.ok(segmentSyncs() <= 8, `${segmentSyncs()} syncs at once`);
+  const appends = await appendUntil(20);
+  assert.ok(appends > 30 && appends < 80, `half is released after ${appends} appends`);
+  await wait(LAP_MS);
+  assert.is(segmentSyncs(), 40);
+  assert.is(events.overflows, 0);
+  assert.equal(await recover(), { ends, incomplete: [] });
+});
+
 test("a full journal overwrites no entry, and the logs sync themselves", async () => {
   const { world, logs, appendToAll, events, recover } = await bench(2, { lapBytesMax: 4 * PAGE });
   await appendToAll();

@@ -1,6 +1,7 @@
 // The two files of a journal, which it fills in turn. A pass through a file is a lap. When a lap
 // ends, the segments that it has entries for are synced in the background, which releases it. Its
-// file is overwritten only after a frame on disk has recorded that.
+// file is overwritten only after a frame on disk has recorded that. The release is spread over the
+// first half of the next lap, because commits would queue behind a burst of writes to the disk.
 //
 // A file grows in steps of zeros. Most commits therefore overwrite blocks that exist, and their
 // sync changes no file metadata.
@@ -16,6 +17,8 @@ const LAP_BYTES = { min: 256 * KIB, max: 64 * KIB * KIB, ofVolume: 1 / 256 } as 
 const GROWTH_BYTES = { min: 64 * KIB, max: KIB * KIB } as const;
 /** Leaves most of the thread's concurrent syncs to commits and large appends. */
 const RELEASE_SYNCS_MAX = 4;
+/** So many bytes of a lap are released at once, and two more for each byte of the next lap. */
+const RELEASE_BURST_BYTES = 4 * KIB * KIB;
 
 /** A log that has entries in a lap. */
 export interface LapMember {
@@ -44,7 +47,7 @@ interface LapFiles {
 }
 
 export class Laps {
-  /** Makes the next commit begin a new lap, if it can. */
+  /** Makes the whole release due, and the next commit begin a new lap if it can. */
   isLapDue = false;
   readonly #options: LapsOptions;
   readonly #files: readonly DataFile[];
@@ -59,6 +62,8 @@ export class Laps {
   #members = new Set<LapMember>();
   /** The members of the previous lap that are not synced yet. */
   #previousMembers = new Set<LapMember>();
+  /** The initial size of `#previousMembers`. */
+  #previousCount = 0;
   #releasing: Promise<void> | undefined;
 
   private constructor(options: LapsOptions, { id, files, lapBytesMax }: LapFiles) {
@@ -87,9 +92,10 @@ export class Laps {
     }
   }
 
-  /** Whether the previous lap has yet to be released, and no release is in progress. */
+  /** Whether `release` has work to do now, and is not in progress. */
   get isReleaseDue(): boolean {
-    return this.#previousBytes > 0 && this.#releasing === undefined;
+    if (this.#previousBytes === 0 || this.#releasing !== undefined) return false;
+    return this.#previousMembers.size === 0 || this.#dueMembers() > 0;
   }
 
   /**
@@ -101,10 +107,10 @@ export class Laps {
     const fits = (): boolean => this.#position + sizeBytes <= this.#lapBytesMax;
     if (this.#isOtherFileFree && this.#position > 0 && (this.isLapDue || !fits())) this.#beginLap();
     // Otherwise this is the frame that frees the other file, so it may exceed the limit.
-    if (this.#previousBytes > 0 && !fits()) return undefined;
+    const isFull = this.#previousBytes > 0 && !fits();
     const header = { lap: this.#lap, previousBytes: this.#previousBytes };
     const file = this.#fileOf(this.#lap);
-    if (!this.#write(file, frame.seal(this.#id, header))) {
+    if (isFull || !this.#write(file, frame.seal(this.#id, header))) {
       this.isLapDue = true;
       return undefined;
     }
@@ -115,7 +121,7 @@ export class Laps {
     }, throwLostWrite);
   }
 
-  /** Syncs the segments of the previous lap. After a Fault, it can be called again. */
+  /** Syncs the segments of the previous lap that are due. After a Fault, it can be called again. */
   release(): Promise<void> {
     this.#releasing ??= this.#releasePrevious().finally(() => (this.#releasing = undefined));
     return this.#releasing;
@@ -123,8 +129,9 @@ export class Laps {
 
   /** Releases both laps, and removes the files. No commit may be in progress or follow. */
   async remove(): Promise<void> {
-    await this.release();
-    await this.#syncAll(this.#members);
+    this.isLapDue = true;
+    while (this.#previousBytes > 0) await this.release();
+    await this.#sync(this.#members, this.#members.size);
     await this.close();
     // It needs no sync: a replay of these entries would only write what the segments have.
     for (const { path } of this.#files) await this.#options.files.remove(path);
@@ -146,6 +153,7 @@ export class Laps {
     this.#position = 0;
     this.#isOtherFileFree = false;
     this.#previousMembers = this.#members;
+    this.#previousCount = this.#members.size;
     this.#members = new Set();
     this.isLapDue = false;
   }
@@ -168,9 +176,18 @@ export class Laps {
     }
   }
 
+  /** The number of `#previousMembers` that should be synced by now. */
+  #dueMembers(): number {
+    const dueShare = (RELEASE_BURST_BYTES + 2 * this.#position) / this.#previousBytes;
+    const laterShare = this.isLapDue ? 0 : Math.max(0, 1 - dueShare);
+    return this.#previousMembers.size - Math.floor(laterShare * this.#previousCount);
+  }
+
   async #releasePrevious(): Promise<void> {
     if (this.#previousBytes === 0) return;
-    await this.#syncAll(this.#previousMembers);
+    do await this.#sync(this.#previousMembers, this.#dueMembers());
+    while (this.#dueMembers() > 0);
+    if (this.#previousMembers.size > 0) return;
     // The records of earlier, longer laps must not outlive their deletion from the logs.
     await this.#fileOf(this.#lap - 1)
       .truncate(this.#previousBytes)
@@ -178,10 +195,11 @@ export class Laps {
     this.#previousBytes = 0;
   }
 
-  /** Empties the set, oldest member first. */
-  async #syncAll(members: Set<LapMember>): Promise<void> {
+  /** Syncs the `count` oldest members, and removes them from the set. */
+  async #sync(members: Set<LapMember>, count: number): Promise<void> {
     const { directory, isOffline } = this.#options;
-    const syncs = [...members].map((member) => async (): Promise<void> => {
+    const oldest = [...members.values().take(Math.max(0, count))];
+    const syncs = oldest.map((member) => async (): Promise<void> => {
       await member.syncSegments();
       members.delete(member);
     });

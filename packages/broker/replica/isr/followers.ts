@@ -58,8 +58,8 @@ export function lowWatermark({ cluster, leadership, log }: Replica): number {
   const { logStartOffset: startOffset } = log;
   if (cluster === undefined || leadership === undefined) return startOffset;
   const { image } = leadership;
-  const ofFollowers = leadership.followersStart((id) =>
-    cluster.isEligible(image, id, -1) || isElectable(image, id)
+  const ofFollowers = leadership.followersStart(
+    (id) => cluster.isEligible(image, id, -1) || isElectable(image, id),
   );
   return Math.min(startOffset, ofFollowers);
 }
