@@ -239,7 +239,8 @@ const tailRecords = route({
       spans,
       order: "newest",
       limit: PAGE.limit,
-      budget: TAIL_BUDGET,
+      // The first call has to read from every partition, and none continues it.
+      budget: input.position ? TAIL_BUDGET : { ...TAIL_BUDGET, ms: PAGE.budget.ms },
       whenSpent: "return",
     });
     // A partition that is offline keeps its position.
