@@ -85,7 +85,7 @@ test("a value is encoded although the page cannot look up the schema", async () 
   assert.match((await newest("counts"))?.value?.note ?? "", /^Avro/);
 });
 
-test("a producer that may not read the schema gets an error, and writes no raw text", async () => {
+test("a user who may only write also gets the topic's schema", async () => {
   const acl = {
     principal: "User:guest",
     host: "*",
@@ -97,8 +97,11 @@ test("a producer that may not read the schema gets an error, and writes no raw t
   ]);
   const guest = await ConsoleClient.signedIn(user.api.url, "guest", PASSWORDS.guest);
   const record = { topic: "counts", key: null, value: "8", headers: [] };
-  await eventually(() => guest.call("records.produce", { ...record, valueFormat: "text" }));
-  assert.match(await guest.call("records.produce", record).then(String, String), /403.+counts/);
+  const { value } = await user.api.call(
+    "records.get",
+    await eventually(() => guest.call("records.produce", record)),
+  );
+  assert.equal([value?.text, value?.encoding], ["8", "json"]);
 });
 
 test("a Protobuf message is chosen", async () => {

@@ -11,6 +11,7 @@ import { matcherOf, type ViewFilter } from "./filter.ts";
 import { CONTENT_FORMATS, decodeAs, encodeAs } from "./formats.ts";
 import { INTERNAL_DECODERS } from "./internal_topics.ts";
 import { cellText, fieldReader, withoutUnicodeEscapes } from "./json_fields.ts";
+import { SchemaAccess } from "./schemas.ts";
 import { recordView } from "./view.ts";
 
 const test = suite("the console's records");
@@ -169,6 +170,16 @@ test("CSV has the chosen columns, with numbers as numbers", async () => {
   const view = await recordView(recordOf(Buffer.from("v")), "committed", { decode: undefined });
   assert.ok(csvHeader(["total", "=x"]).endsWith(`,headers,"total","'=x"\r\n`));
   assert.ok(csvLine("t", { ...view, fields: ["-5", "-5+1", null] }).endsWith(`,-5,"'-5+1",\r\n`));
+});
+
+test("a failed lookup is an error, and not a topic without a schema", async () => {
+  const registryFetch = () => async () =>
+    Response.json({ error_code: 50003, message: "loading" }, { status: 503 });
+  const schemas = new SchemaAccess({ registryFetch } as never, {} as never);
+  const failure: unknown = await schemas
+    .subjectOf("orders", "value")
+    .catch((error: unknown) => error);
+  assert.ok(failure instanceof HttpError && failure.status === 503, `${failure}`);
 });
 
 test.run();
