@@ -3,6 +3,7 @@
 
 import { keyOf, type TopicPartition } from "@odradek/base";
 import type { ConsumerRecord, IsolationLevel } from "@odradek/client";
+import { missingPermissions } from "../assessment/permissions.ts";
 import { type OperationContext, OperationFailed } from "../operation.ts";
 import { browse, type PartitionSpan, readBounds } from "../records/browse.ts";
 import type { RecordState } from "../records/windows.ts";
@@ -45,7 +46,12 @@ export async function readResetEffects(
     const finished = shareLag === undefined ? 0 : reset.endOffset - from - (shareLag ?? 0);
     return { ...reset, start, end, isBack: reset.offset <= from, finished: Math.max(0, finished) };
   });
-  const counts = await countRecords(reading, changes);
+  // Brokers would log a denied fetch.
+  const required = changes.map(({ topic }) => ({ operation: "Read", topic }) as const);
+  const missing = await missingPermissions(reading.cluster, required);
+  const denied = new Set(missing.map(({ topic }) => topic));
+  const readable = changes.filter(({ topic }) => !denied.has(topic));
+  const counts = await countRecords(reading, readable);
   return new Map(
     changes.map((one): [string, ResetEffect] => {
       const { start, end, isBack, finished } = one;

@@ -2,6 +2,7 @@
 
 import { keyOf } from "@odradek/base";
 import { HttpError } from "@odradek/http";
+import { permissionObstacles } from "@odradek/operations/assessment/permissions";
 import { executeReset, plannedReset, recheckReset } from "@odradek/operations/groups/execute_reset";
 import { kindOf, withUncommitted } from "@odradek/operations/groups/kinds";
 import type { GroupPosition } from "@odradek/operations/groups/lag";
@@ -134,6 +135,13 @@ async function unshiftedWarnings(
     : [`Cannot shift ${counted("partition", names)} without an offset`];
 }
 
+/** A commit needs Read on the topic. */
+function readObstacles({ cluster }: RouteContext, offsets: readonly GroupPosition[]) {
+  const topics = new Set(offsets.map(({ topic }) => topic));
+  const required = Array.from(topics, (topic) => ({ operation: "Read", topic }) as const);
+  return permissionObstacles(cluster, required);
+}
+
 function commandWords({ group }: GroupState, scope: TopicScope | undefined, { flags }: Target) {
   const [tool, topicFlag, allFlag] = COMMANDS[kindOf(group)];
   const suffix = scope?.partitions ? `:${scope.partitions.join(",")}` : "";
@@ -182,6 +190,7 @@ const planReset = route({
       ],
       obstacles: [
         ...activeGroupObstacles(state),
+        ...(await readObstacles(context, offsets)),
         ...(offsets.length === 0 ? ["The group has no committed offsets: enter a topic"] : []),
       ],
       assumptions: planned.assumptions,

@@ -31,7 +31,7 @@ function actions(operation: Operation): ComponentChild {
     action(text, onClick, { kind: "quiet", label: `${text} the ${name}` });
   const resume = resumption(operation);
   const cancel = kind === "balance" ? cancelMoves : () => cancelDecommission(Number(target));
-  return div("row tight", resume && button("Resume", resume), button("Cancel", cancel));
+  return [resume && button("Resume", resume), button("Cancel", cancel)];
 }
 
 function description({ name, consoleNode, isInterrupted }: Operation): ComponentChild {

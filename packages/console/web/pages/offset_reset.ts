@@ -75,16 +75,12 @@ const COLUMNS: readonly TableColumn<Row>[] = [
 function skippedRecord({ offset, timestamp, key, value }: NonNullable<ResetPlan["record"]>) {
   const text = (content: typeof key): string =>
     content === null ? "null" : `${content.text}${content.isTruncated ? "…" : ""}`;
-  return div(
-    { "role": "group", "aria-label": "Skipped record" },
-    h3("", "Skipped record"),
-    facts([
-      ["Offset", `${offset}`],
-      ["Time", localIso(timestamp).replace("T", " ")],
-      ["Key", clipped(text(key))],
-    ]),
-    codeBlock(text(value)),
-  );
+  const address = facts([
+    ["Offset", `${offset}`],
+    ["Time", localIso(timestamp).replace("T", " ")],
+    ["Key", clipped(text(key))],
+  ]);
+  return [div("", h3("", "Skipped record"), address), codeBlock(text(value))];
 }
 
 function details({ resets, total, record }: ResetPlan): ComponentChild {
