@@ -172,10 +172,11 @@ test("a second run removes the throttle of moves that have completed meanwhile",
   abort.abort("interrupted");
   assert.is(await nodes.run(first), "interrupted");
   await nodes.settled();
-  const steps = [`Remove ${RATE} from node 1`];
-  assert.equal((await nodes.run(readCancelPlan(nodes.context()))).steps, steps);
+  const removal = `Remove ${RATE} from node 1`;
+  const cancel = await nodes.run(readCancelPlan(nodes.context()));
+  assert.equal(cancel.steps, ["End the balance of the cluster", removal]);
   const second = await plan();
-  assert.equal(second.steps, steps);
+  assert.equal(second.steps, ["Take over the unfinished balance of the cluster", removal]);
   await nodes.run(executeRebalance(nodes.context(), second, options));
   assert.equal(await nodes.throttles([1]), []);
 });
