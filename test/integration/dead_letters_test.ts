@@ -126,10 +126,13 @@ test("dead letters of a consumer are counted, shown, and resent as they were", a
   assert.match(tried.output, /\norders +1 +1 +20/);
   assert.match(tried.remarks, /Dry run: use --execute to resend/);
   assert.match(tried.remarks, /appended to the end/);
+  const resentMs = Date.now();
   const last = await said(house, "resend", ...from, "--source-offset", "3", "--execute");
   assert.is(last.code, 0, last.remarks);
   assert.match(last.remarks, /^1 record is resent$/m);
-  const rest = await said(house, "resend", ...from, "--execute", "--json");
+  const fresh = (await recordsOf(house, "orders", 5))[4];
+  assert.ok((fresh?.timestamp ?? 0) >= resentMs, "retention counts from the resend");
+  const rest = await said(house, "resend", ...from, "--execute", "--json", "--keep-timestamps");
   assert.is(JSON.parse(rest.output).records[0].count, 1);
   assert.match(rest.remarks, /1 record was already resent/);
   const again = await said(house, "resend", ...from, "--execute", "--json");
@@ -137,8 +140,9 @@ test("dead letters of a consumer are counted, shown, and resent as they were", a
 
   const all = await recordsOf(house, "orders", 6);
   assert.is(all.length, 6);
-  for (const { key, partition, timestamp, value, headers: own } of all.slice(4)) {
-    assert.equal([key, partition, timestamp], ["0", 1, TIME]);
+  assert.is(all[5]?.timestamp, TIME);
+  for (const { key, partition, value, headers: own } of all.slice(4)) {
+    assert.equal([key, partition], ["0", 1]);
     assert.is(new TextDecoder().decode(value as Uint8Array), '{"chairs":0}');
     assert.equal(
       own.map((one) => one.key),
@@ -237,7 +241,7 @@ test("a broker's dead letter gets its headers back, or a warning", async (house)
     }));
     await producer.send({ topic: "dlq.jobs", ...job, value, headers });
   }
-  const { remarks } = await said(house, "resend", "--topic", "dlq.jobs", "--execute");
+  const { remarks } = await said(house, "resend", "dlq.jobs", "--execute", "--keep-timestamps");
   assert.match(remarks, "jobs-0 at offset 0 and 2 more without headers");
   const [original, restored, ...others] = await recordsOf(house, "jobs", 5);
   assert.equal([restored?.headers, restored?.timestamp], [original?.headers, TIME]);

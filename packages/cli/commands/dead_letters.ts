@@ -48,6 +48,7 @@ export const deadLetters: CliCommand = {
       .option("--json", "print each record as a JSON line");
     verb("resend", "resend records to their source partitions", resendLetters)
       .option("--execute", "resend the records; the default is a dry run")
+      .option("--keep-timestamps", "keep event time; retention may delete old records at once")
       .option("--dry-run", "only count the records")
       .option("--json", "output as JSON");
     addVerbNames(program, "--topic");

@@ -16,6 +16,7 @@ export interface DeadLettersFlags extends ChoiceFlags, RegistryFlags {
   readonly formatterProperty?: ReadonlyMap<string, string>;
   readonly execute?: boolean;
   readonly dryRun?: boolean;
+  readonly keepTimestamps?: boolean;
 }
 
 export interface DeadLettersContext {

@@ -35,7 +35,7 @@ export async function resendLetters(context: DeadLettersContext): Promise<void> 
   const stretches = await stretchesOf(cluster, topic);
   await using resending = execute ? await Resending.begin(cluster, topic) : undefined;
   const offsets = resending?.offsets ?? (await cluster.admin.listGroupOffsets(resentGroup(topic)));
-  const batches = new ResendBatches(topic, offsets);
+  const batches = new ResendBatches(topic, offsets, { keepsTimestamps: flags.keepTimestamps });
   const plan = await planOf(context, { stretches, isChosen, batches });
   await checkSources(cluster, plan.summary);
   tellOf(context, plan);
@@ -92,7 +92,7 @@ async function checkSources({ admin }: Cluster, { counts }: Summary): Promise<vo
 }
 
 function tellOf(
-  { terminal }: DeadLettersContext,
+  { flags, terminal }: DeadLettersContext,
   { summary, resentBefore, callbacks, incomplete }: Plan,
 ): void {
   if (callbacks > 0) terminal.remark(skippedCallbacksText(callbacks), "warning");
@@ -109,6 +109,11 @@ function tellOf(
   terminal.remark(
     "Resent records are appended to the end of their partitions. Those with the same key keep " +
       "their relative order. Every group that consumes the topic receives them again.",
+  );
+  terminal.remark(
+    flags.keepTimestamps === true
+      ? "They keep their timestamps, so retention may delete old ones before they are consumed."
+      : "They get new timestamps. If a consumer uses them as event time, add --keep-timestamps.",
   );
 }
 

@@ -62,13 +62,14 @@ export function skippedCallbacksText(count: number): string {
   return `${what} of a streams timer, window or join: there is no input to resend. ${remedy}`;
 }
 
-/** The record as it was, for the partition that it comes from. */
-export function originalOf({ record, topic, partition, timestamp }: Letter): ProducerRecord {
+/** The record for its source partition. Retention counts from its timestamp, so that is new. */
+export function originalOf(letter: Letter, keepsTimestamp: boolean): ProducerRecord {
+  const { record, topic, partition, timestamp } = letter;
   const { key, value } = record;
   const headers = record.headers
     .filter((header) => !header.key.startsWith(PREFIX))
     .map((header) => ({ key: header.key, value: header.value }));
-  const time = timestamp === undefined ? {} : { timestamp };
+  const time = keepsTimestamp && timestamp !== undefined ? { timestamp } : {};
   return { topic, partition, key, value, headers, ...time };
 }
 

@@ -49,5 +49,5 @@ function lostHeadersWarning(letters: readonly Letter[]): string {
   const { topic, partition, offset } = letters[0] as Letter;
   const others = letters.length > 1 ? ` and ${letters.length - 1} more` : "";
   const what = `Resent ${topic}-${partition} at offset ${offset}${others} without headers`;
-  return `${what} and with a new timestamp: the originals were deleted`;
+  return `${what}: the originals were deleted`;
 }

@@ -17,6 +17,7 @@ type PartitionOffsets = KeptOffsets & { readonly partition: number };
 
 export class ResendBatches {
   readonly #topic: string;
+  readonly #keepsTimestamps: boolean;
   /** By partition. */
   readonly #resent: Map<number, ResentOffsets>;
   /** By partition, the offset behind the last letter that stays. */
@@ -25,8 +26,13 @@ export class ResendBatches {
   #records: ProducerRecord[] = [];
   #bytes = 0;
 
-  constructor(topic: string, offsets: readonly PartitionOffsets[]) {
+  constructor(
+    topic: string,
+    offsets: readonly PartitionOffsets[],
+    { keepsTimestamps = false } = {},
+  ) {
     this.#topic = topic;
+    this.#keepsTimestamps = keepsTimestamps;
     this.#resent = new Map(offsets.map((one) => [one.partition, ResentOffsets.from(one)]));
   }
 
@@ -46,7 +52,7 @@ export class ResendBatches {
     const known = this.#resent.getOrInsertComputed(partition, () => new ResentOffsets());
     known.add({ first, end: offset + 1 });
     this.#touched.add(partition);
-    this.#records.push(originalOf(letter));
+    this.#records.push(originalOf(letter, this.#keepsTimestamps));
     this.#bytes += (key?.length ?? 0) + (value?.length ?? 0);
   }
 
