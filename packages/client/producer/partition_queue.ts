@@ -12,7 +12,7 @@
 // from sequence 0. What was sent and has no answer cannot go on under new numbers, or it could be
 // in the log twice: it is given up as well.
 
-import { assert } from "@odradek/base";
+import { assert, type Uuid } from "@odradek/base";
 import { addToSequence, BATCH_HEADER_BYTES } from "@odradek/protocol/records/batch";
 import type { Link } from "../cluster/link.ts";
 import { BrokerRefused } from "../refused.ts";
@@ -44,6 +44,8 @@ export class PartitionQueue {
   failures = 0;
   /** The leader that is known has failed, or is none. */
   awaitsMetadata = false;
+  /** The id that the topic had when the last record was appended. */
+  topicId: Uuid | undefined;
   readonly #options: PartitionQueueOptions;
   #waiting: PendingBatch[] = [];
   readonly #inFlight: PendingBatch[] = [];

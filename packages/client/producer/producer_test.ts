@@ -83,6 +83,36 @@ test("Producer.send writes to a partition that has been added since it began", a
   assert.is((await fake.clock.runFor(sent)).partition, 1);
 });
 
+test("Producer.send does not wait for a partition that a recreated topic lacks", async () => {
+  const fake = new FakeCluster();
+  fake.addTopic("t", 8);
+  const producer = new Producer(fake.cluster());
+  const record = { topic: "t", key: "a", value: "v" };
+  const { partition } = await fake.clock.runFor(producer.send(record));
+  assert.ok(partition > 0);
+  fake.addTopic("t", 1);
+  const startMs = fake.clock.monotonic();
+  const outcome = await fake.clock.runFor(producer.send(record).catch(String));
+  assert.ok(fake.clock.monotonic() - startMs < 2000);
+  assert.match(String(outcome), `t-${partition}: The topic was recreated without this partition`);
+  assert.is((await fake.clock.runFor(producer.send(record))).partition, 0);
+});
+
+test("Producer.send waits for a partition that outdated metadata omits", async () => {
+  const fake = new FakeCluster();
+  const { partitions } = fake.addTopic("t", 2);
+  const cluster = fake.cluster();
+  const producer = new Producer(cluster, { lingerMs: 1000 });
+  await fake.clock.runFor(cluster.topic("t"));
+  const sent = producer.send({ topic: "t", partition: 1, value: "a" });
+  const omitted = partitions.splice(1);
+  cluster.invalidate();
+  await fake.clock.runFor(cluster.refresh());
+  await fake.clock.runUntil(fake.clock.monotonic() + 5000);
+  partitions.push(...omitted);
+  assert.is((await fake.clock.runFor(sent)).partition, 1);
+});
+
 test("Producer.send is not done by acks 0, and the records are written", async () => {
   const fake = new FakeCluster();
   fake.addTopic("t", 1);

@@ -92,7 +92,9 @@ export class Sender {
 
   /** The queue of a partition, to append to. */
   queue(topic: string, partition: number): PartitionQueue {
-    return this.#queues.of(topic, partition);
+    const queue = this.#queues.of(topic, partition);
+    queue.topicId = this.#cluster.view.topics.get(topic)?.topicId;
+    return queue;
   }
 
   /** Looks soon at what may be sent. What is appended in the same turn leaves together. */
@@ -203,6 +205,12 @@ export class Sender {
     if (!this.#cluster.isFresh) return;
     // What is known is new, and still there is no leader.
     for (const queue of queues) {
+      if (isRemoved(queue, this.#cluster.view)) {
+        const why = "The topic was recreated without this partition. Send the record again";
+        const error = new BrokerRefused("UNKNOWN_TOPIC_OR_PARTITION", why);
+        while (queue.first !== undefined) this.#giveUp(queue, queue.first, error);
+        continue;
+      }
       const refusal =
         this.#cluster.view.refusals.get(queue.topic) ?? new BrokerRefused("LEADER_NOT_AVAILABLE");
       if (queue.first !== undefined) queue.first.lastFailure = refusal;
@@ -326,6 +334,13 @@ export class Sender {
     if (!Number.isFinite(nextMs)) return;
     this.#timer = this.#cluster.clock.schedule(nextMs - now, () => this.wake());
   }
+}
+
+/** Under the same topic id, a missing partition only shows that the metadata is outdated. */
+function isRemoved({ topic, partition, topicId }: PartitionQueue, view: ClusterView): boolean {
+  const current = view.topics.get(topic);
+  if (current === undefined || topicId === undefined) return false;
+  return current.topicId !== topicId && partition >= current.partitions.length;
 }
 
 function late({ topic, partition }: PendingBatch, ms: number): Fault {
