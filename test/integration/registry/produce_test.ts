@@ -1,6 +1,7 @@
 // Tests `POST /topics/NAME`: its formats, its security, and that a rejected request writes nothing.
 
 import { bytes, type Cluster, topic, unwrap } from "@odradek/client";
+import { partitionOfKey } from "@odradek/client/producer/partitioner";
 import { recordDecoder, schemaRegistry } from "@odradek/serdes";
 import { startBroker, type TestBroker } from "@odradek/testing";
 import { suite } from "uvu";
@@ -151,7 +152,7 @@ test("an invalid request writes no record and no schema, in any partition", asyn
   const table: [code: number, format: string, path: string, body: object | string][] = [
     [415, "xml", "t", after(good)],
     [400, "json", "t", "{"],
-    [400, "json", "t", `{"records":[{"value":${"[".repeat(1e5)}${"]".repeat(1e5)}}]}`],
+    [400, "json", "t", `{"records":[{"value":${"[".repeat(5e4)}${"]".repeat(5e4)}}]}`],
     [422, "json", "t", "null"],
     [422, "json", "t", { records: [] }],
     [422, "json", "t", after({ vaule: 1 })],
@@ -300,6 +301,24 @@ test("a user's quota delays that user's next request, and no other's", async () 
   for (const offset of [2, 3, 4, 5]) assert.is(await send("admin:a", large), offset);
   await broker.clock.advance(15_000);
   assert.is(await throttled, 6);
+});
+
+test("keys follow the partition count of a recreated topic", async () => {
+  await using broker = await startBroker({ registry: true });
+  await using kafka = broker.connect();
+  const post = poster(broker);
+  const keys = [..."abcdefgh"];
+  for (const partitions of [3, 1, 2]) {
+    await kafka.admin.createTopics([{ name: "t", partitions }]);
+    const { status, body } = await post("json", "t", { records: keys.map((key) => ({ key })) });
+    assert.is(status, 200);
+    const { offsets } = body as unknown as { offsets: { partition: number }[] };
+    assert.equal(
+      offsets.map(({ partition }) => partition),
+      keys.map((key) => partitionOfKey(Buffer.from(`"${key}"`), partitions)),
+    );
+    await kafka.admin.deleteTopics(["t"]);
+  }
 });
 
 test.run();

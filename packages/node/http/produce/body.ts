@@ -29,12 +29,19 @@ export interface ProduceBody {
 }
 
 const RECORDS_MAX = 10_000;
+/** A body of 2 MiB reaches this only with about 8 bytes per value, including its name. */
+const VALUES_MAX = 250_000;
+/** The memory per JSON value during parsing, which an array or object takes twice, and after it. */
+const VALUE_PEAK_BYTES = 240;
+const VALUE_KEPT_BYTES = 64;
 const HEADERS_MAX = 100;
 /** The request's own thread parses a schema that is not registered yet. */
 const SCHEMA_LENGTH_MAX = 256 * 1024;
 const INT32_MAX = 2 ** 31 - 1;
 const BODY_FIELDS = ["records", "key_schema", "key_schema_id", "value_schema", "value_schema_id"];
 const RECORD_FIELDS = ["key", "value", "partition", "headers"];
+const [QUOTE, BACKSLASH, COMMA, SPACE, OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] =
+  Buffer.from('"\\, []{}');
 
 /** A browser sends none of these types to another origin without asking first. */
 export function formatOf(request: Pick<HttpRequest, "header">): BodyFormat {
@@ -51,6 +58,27 @@ export function formatOf(request: Pick<HttpRequest, "header">): BodyFormat {
     `Invalid Content-Type ${quoted(type ?? "")}: expected application/vnd.kafka.FORMAT.v2+json, ` +
       `where FORMAT is one of ${FORMATS.join(", ")}`,
   );
+}
+
+/** Estimates from the number of JSON values, without allocating. Throws if there are too many. */
+export function parsingMemory(bytes: Uint8Array): { peakBytes: number; keptBytes: number } {
+  let count = 1;
+  let containers = 0;
+  let previous: number | undefined;
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at] as number;
+    if (byte <= (SPACE as number)) continue;
+    const isFirst = previous === OPEN_ARRAY || previous === OPEN_OBJECT;
+    if (byte === COMMA || (isFirst && byte !== CLOSE_ARRAY && byte !== CLOSE_OBJECT)) count++;
+    if (isFirst) containers++;
+    previous = byte;
+    if (byte !== QUOTE) continue;
+    for (at++; at < bytes.length && bytes[at] !== QUOTE; at++) if (bytes[at] === BACKSLASH) at++;
+  }
+  const peakBytes = VALUE_PEAK_BYTES * (count + containers);
+  if (count <= VALUES_MAX) return { peakBytes, keptBytes: VALUE_KEPT_BYTES * count };
+  const what = `The request has more than ${VALUES_MAX} JSON values`;
+  throw new ProduceError("TOO_LARGE", `${what}: send fewer records at once, or the format binary`);
 }
 
 /** Throws HttpError. */

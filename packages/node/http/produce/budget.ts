@@ -13,6 +13,7 @@ const CLIENT_SHARE = 1 / 2;
 export interface RequestMemory extends Disposable {
   /** Throws ProduceError: status 503 if others hold the memory, and 413 if it can never fit. */
   grow(bytes: number): void;
+  shrink(bytes: number): void;
 }
 
 export class ProduceBudget {
@@ -41,6 +42,7 @@ export class ProduceBudget {
         this.#check(client, own, bytes);
         add(bytes);
       },
+      shrink: (bytes) => add(-bytes),
       [Symbol.dispose]: () => add(-own),
     };
   }

@@ -20,6 +20,9 @@ test("requests share the budget, and one client with several gets half of it", (
   assert.throws(() => other.grow(1), hasStatus(503));
   first[Symbol.dispose]();
   second.grow(600);
+  second.shrink(100);
+  other.grow(100);
+  assert.throws(() => other.grow(1), hasStatus(503));
 });
 
 test("a request that can never fit is too large, and the body limit follows the budget", () => {

@@ -13,13 +13,13 @@ import {
 import type { SchemaRegistry } from "@odradek/registry";
 import { schemaRegistry } from "@odradek/serdes";
 import { localFetch } from "../local_fetch.ts";
-import { formatOf, parseBody, quoted } from "./body.ts";
+import { type BodyFormat, formatOf, parseBody, parsingMemory, quoted } from "./body.ts";
 import { COPIES, ProduceBudget, type RequestMemory } from "./budget.ts";
 import { Encoders } from "./encoding.ts";
 import { ProduceError } from "./errors.ts";
 import { responseOf } from "./outcomes.ts";
 import { checkBrokerPermission, checkPermission } from "./permissions.ts";
-import { UserProducers } from "./producers.ts";
+import { refreshPartitions, UserProducers } from "./producers.ts";
 import { type PreparedRecords, prepareRecords, registerSchemas } from "./records.ts";
 import type { TopicRules } from "./topic_rules.ts";
 
@@ -35,6 +35,8 @@ interface Target {
   readonly caller: Caller;
   readonly topic: string;
   readonly partition: number | undefined;
+  readonly format: BodyFormat;
+  readonly rules: TopicRules;
   readonly reservation: RequestMemory;
 }
 
@@ -69,9 +71,16 @@ export class ProduceApi {
     const caller = { principal, clientAddress: request.clientAddress, api: route };
     checkPermission(access, { caller, credentials, topic });
     const partition = partitionOf(params["partition"]);
+    const format = formatOf(request);
+    const rules = await this.#options.rulesOf(topic);
+    if (rules === undefined) {
+      throw new ProduceError("TOPIC_NOT_FOUND", `Topic ${quoted(topic)} does not exist: create it`);
+    }
     using reservation = this.#budget.reserve(`${request.clientAddress} ${user}`);
-    const prepared = await this.#prepare(request, { caller, topic, partition, reservation });
+    const target = { caller, topic, partition, format, rules, reservation };
+    const prepared = await this.#prepare(request, target);
     using borrowed = this.#producers.borrow(credentials);
+    await refreshPartitions(borrowed.cluster, topic, rules.partitionCount);
     if (Object.values(prepared.encoders).some(({ register }) => register !== undefined)) {
       await checkBrokerPermission(borrowed.cluster, topic);
     }
@@ -95,15 +104,14 @@ export class ProduceApi {
   }
 
   async #prepare(request: HttpRequest, target: Target): Promise<PreparedRecords> {
-    const { topic, partition, reservation } = target;
-    const format = formatOf(request);
-    const rules = await this.#options.rulesOf(topic);
-    if (rules === undefined) {
-      throw new ProduceError("TOPIC_NOT_FOUND", `Topic ${quoted(topic)} does not exist: create it`);
-    }
+    const { topic, partition, format, rules, reservation } = target;
     const received = (length: number): void => reservation.grow(COPIES * length);
     const bytes = await request.body(this.#budget.bodyBytesMax, received);
+    const { peakBytes, keptBytes } = parsingMemory(bytes);
+    reservation.grow(peakBytes);
     const body = parseBody(bytes, format);
+    // One of the body's copies is already reserved for its parsed values.
+    reservation.shrink(peakBytes - Math.max(0, keptBytes - bytes.length));
     const headerCount = body.records.reduce((sum, { headers }) => sum + headers.length, 0);
     reservation.grow(RECORD_BYTES * (body.records.length + headerCount));
     const encoding = {

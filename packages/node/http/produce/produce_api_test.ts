@@ -47,7 +47,8 @@ test("a request that exceeds the limit on users registers no schema", async () =
     identify: async ({ principal }: HttpRequest) => ({ principal, credentials: principal }),
     authorize: () => true,
   };
-  const connect = () => ({ producer: () => ({ send }), destroy: () => undefined });
+  const view = { topics: new Map() };
+  const connect = () => ({ view, producer: () => ({ send }), destroy: () => undefined });
   const rules = { partitionCount: 1, batchBytesMax: 1000, isCompacted: false, schemaRules: [] };
   const app = withProduceApi({
     context: { access, connect, logger, clock: systemClock },
@@ -62,6 +63,26 @@ test("a request that exceeds the limit on users registers no schema", async () =
   assert.is(late.status, 503);
   assert.match(Buffer.from(late.body).toString(), "64 other users");
   assert.equal(registered, []);
+});
+
+test("the values of a body are limited and reserved before it is parsed", async () => {
+  const principal = { type: "User", name: "a" };
+  const identify = async () => ({ principal, credentials: principal });
+  const outcomeOf = async (value: unknown, memoryBytes: number): Promise<string> => {
+    const app = withProduceApi({
+      context: { access: { identify, authorize: () => true }, logger },
+      rulesOf: async () => ({}),
+      memoryBytes,
+    } as unknown as ProduceApiOptions);
+    // The parser rejects the unknown field, so status 422 shows that the body was parsed.
+    const { status, body } = await post(app, "a", { unknown: value });
+    return `${status} ${Buffer.from(body)}`;
+  };
+  const zeros = (length: number): number[] => new Array(length).fill(0);
+  assert.match(await outcomeOf(zeros(249_999), 2 ** 27), /^413 .*more than 250000 JSON values/);
+  assert.match(await outcomeOf([...zeros(249_996), [], {}], 2 ** 27), /^422 /);
+  assert.match(await outcomeOf(zeros(50_000), 2 ** 20), /^413 .*send fewer at once/);
+  assert.match(await outcomeOf(['\\"', ",".repeat(150_000)], 2 ** 20), /^422 /);
 });
 
 test.run();

@@ -1,7 +1,7 @@
 // One Kafka producer for each user of the produce API. It authenticates as that user, so brokers
 // apply the user's ACLs and quotas.
 
-import type { Timer } from "@odradek/base";
+import { reason, type Timer } from "@odradek/base";
 import type { Cluster, Producer, SaslCredentials } from "@odradek/client";
 import type { AppContext } from "@odradek/http";
 import { ProduceError } from "./errors.ts";
@@ -98,5 +98,22 @@ export class UserProducers {
   #close(client: UserClient): void {
     client.idleTimer?.cancel();
     if (this.#all.delete(client)) client.cluster.destroy();
+  }
+}
+
+/** Keys are hashed by the partition count, which a client caches. Throws ProduceError. */
+export async function refreshPartitions(
+  cluster: Cluster,
+  topic: string,
+  partitionCount: number,
+): Promise<void> {
+  const cached = cluster.view.topics.get(topic);
+  if (cached === undefined || cached.partitions.length === partitionCount) return;
+  cluster.invalidate();
+  try {
+    await cluster.refresh();
+  } catch (error) {
+    const what = `Cannot read the partitions of topic ${topic}: ${reason(error)}`;
+    throw new ProduceError("UNAVAILABLE", `${what}. Nothing was written; retry`);
   }
 }
