@@ -320,4 +320,30 @@ test("one handler passes on many delayed jobs quickly, and takes only one other 
     assert.ok(fetches !== undefined && fetches < 500, `${fetches} fetches`);
   }));
 
+test("large jobs that are due together move in few steps", () =>
+  Stage.run(async (stage) => {
+    const starts: Start[] = [];
+    const scheduler = stage.launch().kafka;
+    scheduler.metrics();
+    const queue = scheduler.queue(GROUP);
+    void queue.schedule();
+    await stage.scenario.until(() => queue.health === "reading");
+    await using producer = stage.scenario.operator.producer({ batchBytesMax: 32 * 1024 });
+    const dueMs = stage.scenario.world.clock.now() + 4000;
+    const headers = [
+      { key: "odradek.job.topic", value: INPUT.name },
+      { key: "odradek.deliver.at", value: String(Math.ceil(dueMs)) },
+    ];
+    const job = { topic: NAMES.delayed, partition: 4, value: "x".repeat(10_000), headers };
+    await Promise.all(Array.from({ length: 300 }, () => producer.send(job)));
+    await stage.scenario.sleep(20_000);
+    const requests = scheduler
+      .metrics()
+      .find(({ name }) => name === "odradek_client_requests_total");
+    const moves = requests?.values.find(({ labels }) => labels["api"] === "OffsetCommit")?.value;
+    assert.ok(moves !== undefined && moves < 15, `${moves} moves`);
+    worker(stage, starts, { concurrency: 100 });
+    await stage.scenario.until(() => starts.length === 300);
+  }));
+
 test.run();

@@ -67,6 +67,8 @@ export interface FetcherHooks {
   readonly resetOf?: (topic: string) => FetcherOptions["reset"];
   /** The id under which a topic was assigned. A topic of that name with another id is not read. */
   readonly topicIdOf?: (topic: string) => Uuid | undefined;
+  /** Overrides `partitionBytesMax` for the next fetch of a partition. */
+  readonly bytesMaxOf?: (which: TopicPartition) => number | undefined;
   /** Whether `endOf` stays current for partitions that are not fetched. */
   readonly refreshesEnds?: boolean;
   /** Called when a fetch from this node starts. Returns a callback for its completion. */
@@ -75,6 +77,8 @@ export interface FetcherHooks {
 
 export interface FetchPosition extends TopicPartition {
   readonly offset: number;
+  /** Default: `partitionBytesMax`. */
+  readonly bytesMax?: number | undefined;
 }
 
 export function fetchDraft(
@@ -86,11 +90,11 @@ export function fetchDraft(
   const topics = [...Map.groupBy(positions, ({ topic }) => topic)].map(([topic, some]) => ({
     topic,
     topicId: view.topics.get(topic)?.topicId ?? ZERO_UUID,
-    partitions: some.map(({ partition, offset }) => ({
+    partitions: some.map(({ partition, offset, bytesMax = partitionBytesMax }) => ({
       partition,
       currentLeaderEpoch: view.topics.get(topic)?.partitions[partition]?.leaderEpoch ?? -1,
       fetchOffset: BigInt(offset),
-      partitionMaxBytes: partitionBytesMax,
+      partitionMaxBytes: bytesMax,
     })),
   }));
   return {

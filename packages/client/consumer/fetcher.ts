@@ -278,7 +278,7 @@ export class Fetcher {
   async #fetch(way: FetchWay, some: readonly PartitionCursor[]): Promise<void> {
     const { node, lane, session } = way;
     const { view, settings } = this.#cluster;
-    const positions = some.map((one) => beginFetch(one, view));
+    const positions = some.map((one) => beginFetch(one, view, this.#hooks.bytesMaxOf?.(one)));
     const wish = settingsFor(some, this.#options, {
       nowMs: this.#cluster.clock.monotonic(),
       hasReadyChunks: this.#ready.length > 0,

@@ -8,6 +8,7 @@ import { Fault } from "@odradek/base";
 import { within } from "@odradek/base/async/deadline";
 import type { Connections } from "../cluster/connections.ts";
 import { checkStart } from "../consumer/consumer.ts";
+import type { FetcherHooks } from "../consumer/fetch_request.ts";
 import { Fetcher } from "../consumer/fetcher.ts";
 import type { BatchReadOptions } from "../consumer/records/batch_options.ts";
 import { decodedRecord } from "../consumer/records/decoding.ts";
@@ -72,7 +73,11 @@ export class GroupConsumer implements AsyncDisposable {
   #run: RecordRun | undefined;
   #running: Promise<void> | undefined;
 
-  constructor(cluster: Connections, options: GroupConsumerOptions) {
+  constructor(
+    cluster: Connections,
+    options: GroupConsumerOptions,
+    hooks: Pick<FetcherHooks, "bytesMaxOf"> = {},
+  ) {
     const all = consumerSettings(options);
     const events = new RecordEvents(cluster, all.groupId);
     this.#events = events;
@@ -80,7 +85,7 @@ export class GroupConsumer implements AsyncDisposable {
     const { autoCommitMs, instanceId = null, rebalanceTimeoutMs } = all;
     const assignors = all.assignors.map(assignorOf);
     const topicIdOf = (topic: string) => this.#membership.committer.topicIds?.get(topic);
-    const fetcher = new Fetcher(cluster, all, { topicIdOf, refreshesEnds: true });
+    const fetcher = new Fetcher(cluster, all, { ...hooks, topicIdOf, refreshesEnds: true });
     const handling = this.#handling;
     const held = new HeldPartitions({ startOf: (which) => fetcher.startOf(which) });
     const membership = new Membership(

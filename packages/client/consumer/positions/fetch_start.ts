@@ -11,11 +11,12 @@ import { epochIn } from "./position_check.ts";
 export function beginFetch(
   one: PartitionCursor,
   view: ClusterView,
+  bytesMax?: number,
 ): FetchPosition & ReadingPosition & { readonly one: PartitionCursor } {
   const { topic, partition, key, position } = one;
   one.checkedEpoch = epochIn(view, one);
   one.topicId = view.topics.get(topic)?.topicId;
   one.clusterId = view.clusterId;
   const lacksEnd = one.end === undefined && one.fetchCount > 0;
-  return { topic, partition, key, offset: position as number, one, lacksEnd };
+  return { topic, partition, key, offset: position as number, bytesMax, one, lacksEnd };
 }

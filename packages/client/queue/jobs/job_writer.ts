@@ -35,7 +35,7 @@ export interface LetterOptions {
   readonly isLastDelivery: boolean;
 }
 
-/** The scheduler keeps two batches of each rung in memory. */
+/** The scheduler keeps two batches of each rung in memory, unless the rung is behind. */
 export const BATCH_BYTES = 32 * 1024;
 
 export class JobWriter {

@@ -1,13 +1,14 @@
 // Moves the jobs of one partition of the delay topic when their stay on that rung ends.
 //
 // Every job stays equally long and none is due earlier, so the first job of a partition is always
-// the next to leave. Only one batch is in memory, and the committed offset is the only state.
+// the next to leave. Only one fetch is in memory, and the committed offset is the only state.
 
 import { sleep } from "@odradek/base";
 import { rungDelayMs, rungOf } from "@odradek/protocol/queues/names";
 import type { Connections } from "../../cluster/connections.ts";
 import type { ConsumerRecord } from "../../consumer/record.ts";
 import { deliveryTimeOf } from "./job.ts";
+import { BATCH_BYTES } from "./job_writer.ts";
 
 export interface RungOptions {
   readonly cluster: Connections;
@@ -27,20 +28,32 @@ export interface RungJob {
 
 /** Timers follow the monotonic clock, so a long wait must look at the wall clock again. */
 const SLEEP_MS_MAX = 5000;
+/** A rung that is behind fetches this many times the keys and values of its last fetch. */
+const FETCH_GROWTH = 8;
+const FETCH_BYTES_MAX = 1024 * 1024;
 
 export class Rung {
   readonly #options: RungOptions;
   readonly #stopping = new AbortController();
   #draining: Promise<void> = Promise.resolve();
+  #fetchBytes = BATCH_BYTES;
 
   constructor(options: RungOptions) {
     this.#options = options;
+  }
+
+  /** The size of the next fetch. It exceeds one batch only while jobs arrive too late to wait. */
+  get fetchBytes(): number {
+    return this.#fetchBytes;
   }
 
   /** Resolves when all records have left, or the rung has stopped. Throws what `move` throws. */
   drain(records: Iterable<ConsumerRecord>): Promise<void> {
     const nowMs = this.#options.cluster.clock.now();
     const jobs = Array.from(records, (record) => this.#jobOf(record, nowMs));
+    const isBehind = jobs.every(({ leavesMs }) => leavesMs <= nowMs);
+    const wantedBytes = isBehind ? FETCH_GROWTH * payloadBytes(jobs) : 0;
+    this.#fetchBytes = Math.min(Math.max(wantedBytes, BATCH_BYTES), FETCH_BYTES_MAX);
     this.#draining = this.#draining.then(() => this.#drain(jobs));
     return this.#draining;
   }
@@ -75,4 +88,10 @@ export class Rung {
       if (!signal.aborted) throw error;
     }
   }
+}
+
+function payloadBytes(jobs: readonly RungJob[]): number {
+  let bytes = 0;
+  for (const { record } of jobs) bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
+  return bytes;
 }

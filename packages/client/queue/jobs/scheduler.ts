@@ -11,6 +11,7 @@ import type { Connections } from "../../cluster/connections.ts";
 import type { RecordEvents } from "../../consumer/records/record_events.ts";
 import type { ConsumerHealth } from "../../groups/consumer_state.ts";
 import { GroupConsumer } from "../../groups/group_consumer.ts";
+import type { GroupConsumerOptions } from "../../groups/options.ts";
 import type { Rebalance } from "../../groups/rebalancing.ts";
 import { BrokerRefused, mayRetry } from "../../refused.ts";
 import { bytes } from "../../serdes/serde.ts";
@@ -70,12 +71,15 @@ export class Scheduler {
 
   constructor(options: SchedulerOptions) {
     this.#options = options;
-    this.#consumer = new GroupConsumer(options.cluster, {
+    const settings: GroupConsumerOptions = {
       groupId: options.setup.names.scheduler,
       ...{ sessionTimeoutMs: SESSION_TIMEOUT_MS, heartbeatMs: HEARTBEAT_MS },
       ...{ autoCommitMs: false, reset: "earliest", partitionBytesMax: BATCH_BYTES },
       maxWaitMs: FETCH_WAIT_MS,
       onRebalance: (rebalance) => this.#rebalanced(rebalance),
+    };
+    this.#consumer = new GroupConsumer(options.cluster, settings, {
+      bytesMaxOf: ({ partition }) => this.#rungs.get(partition)?.fetchBytes,
     });
   }
 
