@@ -41,6 +41,8 @@ export interface GroupCount extends Pick<GroupFigure, "type" | "state"> {
   groupCount: number;
   /** Committed offsets. A share group has none. */
   offsetCount: number;
+  /** The ids of share groups. Other types omit them. */
+  ids?: string[];
 }
 
 /** A millisecond's work. */
@@ -62,7 +64,8 @@ export async function groupCounts(
       counts.push(count);
     }
     count.groupCount++;
-    if (type !== "share") count.offsetCount += committed.size;
+    if (type === "share") (count.ids ??= []).push(id);
+    else count.offsetCount += committed.size;
     if (++done % SLICE === 0) await pause(clock);
   }
   return counts;

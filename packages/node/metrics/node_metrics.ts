@@ -97,8 +97,8 @@ export interface ToldParts {
   readonly groupCounts: Pick<RecentResult<readonly GroupCount[]>, "read">;
   /** Undefined if `odradek.group.lag.metrics` is false. */
   readonly groupLags: Pick<RecentResult<readonly LagTable[]>, "read"> | undefined;
-  /** The queues among the groups of `groupLags`. */
-  readonly queues: (lags: readonly LagTable[]) => Promise<MeasuredQueues>;
+  /** Measures the share groups in a result of `groupCounts`. */
+  readonly queues: (groups: readonly GroupCount[] | undefined) => Promise<MeasuredQueues>;
   readonly catchingUp: Pick<CatchingUp, "isOver" | "reason">;
   readonly traffic: (windowMs: number) => Promise<TrafficReport>;
 }
@@ -321,13 +321,14 @@ export class NodeMetrics {
   async #brokerFamilies({ hasDetails, hasLags = hasDetails }: ScrapeScope): Promise<Family[]> {
     if (this.#parts === undefined) return [];
     const { broker: { image }, ...parts } = this.#parts;
+    const groupLags = hasLags ? parts.groupLags : undefined;
     const [figures, disks, groups, lags = []] = await Promise.all([
       parts.figures.read(),
       parts.directories(),
       parts.groupCounts.read(),
-      hasLags ? parts.groupLags?.read() : undefined,
+      groupLags?.read(),
     ]);
-    const queues = await parts.queues(lags);
+    const queues = groupLags === undefined ? new Map() : await parts.queues(groups);
     const hosted = await this.#hosted(image, figures);
     const isReporter = reportsCluster(image, this.#options.node.nodeId);
     const leaderless =

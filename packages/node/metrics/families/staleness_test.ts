@@ -1,18 +1,23 @@
 // The metrics of a node with and without current metadata.
 
-import { ZERO_UUID } from "@odradek/base";
+import { systemClock, ZERO_UUID } from "@odradek/base";
 import { clusterImage, testTopic } from "@odradek/broker/testing/images";
 import type { QuorumGauges } from "@odradek/controller";
 import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Figures } from "../figures.ts";
+import type { LookupContext } from "../groups/log_lookups.ts";
 import { MetricsText } from "../metrics.ts";
-import { NodeMetrics } from "../node_metrics.ts";
+import { NodeMetrics, type ToldParts } from "../node_metrics.ts";
+import { recentQueues } from "../queues/recent_queues.ts";
 
 const test = suite("stale metrics");
 
-async function scrape(values: Readonly<Record<string, number>>): Promise<string> {
+async function scrape(
+  values: Readonly<Record<string, number>>,
+  parts: Partial<ToldParts> = {},
+): Promise<string> {
   const metrics = new NodeMetrics({
     node: readNodeConfig({ environment: {}, overrides: [] }).node,
     incarnationId: ZERO_UUID,
@@ -34,6 +39,7 @@ async function scrape(values: Readonly<Record<string, number>>): Promise<string>
     queues: async () => new Map(),
     catchingUp: { isOver: true, reason: () => undefined },
     traffic: () => Promise.reject(new Error("Not used")),
+    ...parts,
   });
   return Buffer.concat(await new MetricsText().of(await metrics.families())).toString();
 }
@@ -60,5 +66,20 @@ for (const [state, values, stale] of [
     assert.match(text, `\nodradek_metadata_stale ${stale}\n`);
   });
 }
+
+test("a queue keeps its alert while lag cannot be measured, or groups be listed", async () => {
+  const logger = { debug: () => undefined, warn: () => undefined };
+  // Without a broker, no queue can be read.
+  const queues = recentQueues({ logger } as unknown as LookupContext, systemClock);
+  const groupLags = { read: async () => undefined };
+  const share = { type: "share", state: "Stable", groupCount: 1, offsetCount: 0, ids: ["mail"] };
+  const found = [];
+  for (const groups of [[share], undefined, []]) {
+    const groupCounts = { read: async () => groups };
+    const text = await scrape({}, { queues, groupLags, groupCounts });
+    found.push(text.includes('\nodradek_queue_unreadable{queue="mail"} 1\n'));
+  }
+  assert.equal(found, [true, true, false]);
+});
 
 test.run();
