@@ -111,7 +111,7 @@ test("one command counts the jobs in each state", async (context) => {
   assert.match(output, /mailers +0 +8 +2 +3 +2 +6\d min\n/);
   assert.match(output, "odradek dead-letters list dlq.mailers");
   assert.match(output, /The scheduler of mailers is 6\d min behind/);
-  const missing = await odradek(context, "queues missing");
+  const missing = await odradek(context, "queues describe missing");
   assert.is(missing.code, 1);
   assert.match(missing.output, "Cannot describe queue missing");
 });
