@@ -121,7 +121,7 @@ test("the release of a long lap is spread over the next one, or ends with the ti
     let appends = 0;
     for (; segmentSyncs() < syncs; appends++) {
       const i = ends.indexOf(Math.min(...ends));
-      ends[i]++;
+      ends[i] = (ends[i] as number) + 1;
       await world.settle(append(logs[i] as PartitionLog, "x".repeat(100_000)));
     }
     return appends;
