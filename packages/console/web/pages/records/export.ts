@@ -117,7 +117,7 @@ export function exportRecords(query: RecordQuery): void {
 export function resendLetters(choice: InputOf<"deadLetters.plan">): void {
   const filters = fieldRow(
     textField("source", "Only from topic", { placeholder: "Any" }),
-    textField("reason", "Only if the reason contains", { placeholder: "Any" }),
+    textField("reason", "Reason contains", { placeholder: "Any" }),
   );
   showPlan({
     title: "Resend dead letters",

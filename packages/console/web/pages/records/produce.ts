@@ -163,8 +163,7 @@ function CopyFields({ source, record }: { source: string; record: RecordView }):
     if (target instanceof HTMLInputElement && target.name === "topic")
       setTopic(target.value.trim());
   };
-  const placeholder =
-    topic === source ? `${record.partition}, unless the key changes` : "Automatic";
+  const placeholder = topic === source ? `${record.partition} for this key` : "Automatic";
   return div(
     { class: "fields", onChange, onInput: formats.onInput },
     fieldRow(
