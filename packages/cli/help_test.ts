@@ -4,7 +4,7 @@ import { Command } from "commander";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { run } from "./program.ts";
-import { COMMANDS } from "./registry.ts";
+import { argumentsAs, COMMANDS } from "./registry.ts";
 import { parseCommandLine } from "./testing/command_line.ts";
 import { leaves } from "./testing/leaves.ts";
 import { MemoryTerminal } from "./testing/memory_terminal.ts";
@@ -59,6 +59,15 @@ test("--all and a pipe get a line for every command", async () => {
   for (const { name, summary } of COMMANDS) {
     assert.match(text, new RegExp(`^  ${name}[ |\\n]`, "m"));
     assert.match(text.replaceAll(/\s+/g, " "), summary);
+  }
+});
+
+test("on a terminal, a noun shows its flags only with --all or under Kafka's name", async () => {
+  const brief = await helpOf("topics --help", { isOutputSeen: true });
+  assert.match(brief, /^ {2}sizes .*Kafka's flags: +odradek topics --help --all$/ms);
+  assert.not.match(brief, "--describe");
+  for (const line of ["topics --help --all", argumentsAs("kafka-topics", ["--help"]).join(" ")]) {
+    assert.match(await helpOf(line, { isOutputSeen: true }), "--describe");
   }
 });
 

@@ -37,9 +37,9 @@ async function programFor(args: readonly string[], terminal: Terminal): Promise<
   const program = new Command("odradek");
   program.version(`odradek ${VERSION}`, "--version", "show the version");
   speakPlainly(program, terminal);
+  // A pipe gets the full help, so that `--help | grep` finds every command and flag.
+  const isBrief = args.length === 0 || (terminal.isOutputSeen && !args.includes("--all"));
   program.helpInformation = () => {
-    // A pipe gets all commands, so that `odradek --help | grep` finds them.
-    const isBrief = args.length === 0 || (terminal.isOutputSeen && !args.includes("--all"));
     const overview = isBrief ? briefOverview : fullOverview;
     return `${overview(COMMAND_GROUPS, terminal.paint).join("\n")}\n`;
   };
@@ -53,8 +53,24 @@ async function programFor(args: readonly string[], terminal: Terminal): Promise<
       addExamples(command, chosen.examples ?? [], terminal);
     }
     speakPlainly(command, terminal);
+    if (isBrief && hasActionFlags(command)) hideFlags(command);
   }
   return { program, chosen };
+}
+
+function hasActionFlags({ commands: [verb], options }: Command): boolean {
+  return options.some((option) => option.name() === verb?.name());
+}
+
+/** Leaves the verbs in a noun's help, without the flags of Kafka's form. */
+function hideFlags(noun: Command): void {
+  noun.configureHelp({ ...noun.configureHelp(), visibleOptions: () => [] });
+  const path = pathOf(noun);
+  noun.addHelpText("after", [
+    "",
+    `Flags of a verb: ${path} <verb> --help`,
+    `Kafka's flags:   ${path} --help --all`,
+  ].join("\n"));
 }
 
 /** A verb shows those examples of its command that use it. */

@@ -359,10 +359,12 @@ export function commandNamed(name: string): CommandEntry | undefined {
  */
 export function argumentsAs(program: string, args: readonly string[]): readonly string[] {
   const tool = program.replace(/^.*\//, "").replace(/\.sh$/, "");
+  // Under Kafka's name, the help has Kafka's flags on a terminal too.
+  const rest = args.includes("--help") ? [...args, "--all"] : args;
   for (const { name, tools = [] } of COMMANDS) {
     for (const one of tools) {
-      if (one === tool) return [name, ...args];
-      if (typeof one !== "string" && one.tool === tool) return [name, one.verb, ...args];
+      if (one === tool) return [name, ...rest];
+      if (typeof one !== "string" && one.tool === tool) return [name, one.verb, ...rest];
     }
   }
   return args;
