@@ -1,6 +1,6 @@
 // transactions abort: ends a transaction in one partition, where its coordinator will not.
 
-import { shellWord } from "@odradek/base/texts/shell_word";
+import { shellName } from "@odradek/base/texts/shell_word";
 import {
   type Admin,
   BrokerRefused,
@@ -53,7 +53,7 @@ function conflictWith(latest: DescribedTransaction, open: HangingTransaction): s
     ({ topic, partition }) => topic === open.topic && partition === open.partition,
   );
   if (state === "Ongoing" && isIncluded) {
-    const remedy = `force-terminate --transactional-id ${shellWord(id)}`;
+    const remedy = `force-terminate ${shellName("--transactional-id", id)}`;
     return `it is live, and its producer can still commit; "${remedy}" aborts it everywhere`;
   }
   // A commit keeps the epoch, or raises it by one (KIP-890).

@@ -189,7 +189,7 @@ test("abortTransaction ends the one that begins at an offset, or a named one", a
 
 test("abortTransaction rejects a live or committed transaction without --force", async () => {
   const cases: [state: string, producerEpoch: number, failure: RegExp | undefined][] = [
-    ["Ongoing", 3, /it is live.*force-terminate --transactional-id pay.*--force/],
+    ["Ongoing", 3, /it is live.*force-terminate pay.*--force/],
     ["PrepareCommit", 2, /state PrepareCommit.*--force/],
     ["CompleteCommit", 3, /state CompleteCommit.*--force/],
     ["CompleteCommit", 2, /state CompleteCommit.*--force/],
