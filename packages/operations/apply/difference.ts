@@ -1,6 +1,7 @@
 // Compares a manifest with a cluster. The result is a list of changes, each with the requests that
 // perform it. Pure.
 
+import { shellName } from "@odradek/base/texts/shell_word";
 import { MIN_ISR_KEY, REDUNDANT_MIN_ISR, REDUNDANT_REPLICAS } from "@odradek/metadata/redundancy";
 import {
   brokerDefinition,
@@ -162,7 +163,8 @@ class Comparison {
     const { name, origin, partitions, replicationFactor: factor } = wanted;
     const { obstacles } = this.difference;
     if (factor !== undefined && factor !== current.replicationFactor) {
-      const command = `odradek topics --alter --topic ${name} --replication-factor ${factor}`;
+      const topic = shellName("--topic", name);
+      const command = `odradek topics alter ${topic} --replication-factor ${factor}`;
       const what = `topic ${name} has replication factor ${current.replicationFactor}`;
       obstacles.push(`${origin}: ${what}, not ${factor}; change it with \`${command}\``);
     }

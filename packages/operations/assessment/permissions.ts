@@ -52,7 +52,7 @@ export async function permissionObstacles(
     const topics = [...new Set(some.flatMap(({ topic }) => topic ?? []))];
     const text = (resource: string, flag: string): string =>
       `You lack the ${operation} permission on ${resource}. An administrator can grant it with ` +
-      `\`odradek acls --add --allow-principal User:NAME --operation ${operation} ${flag}\``;
+      `\`odradek acls add --allow-principal User:NAME --operation ${operation} ${flag}\``;
     return [
       ...(some.some(({ topic }) => topic === undefined) ? [text("the cluster", "--cluster")] : []),
       ...(topics.length > 0 ? [text(counted("topic", topics), `--topic ${topics[0]}`)] : []),

@@ -159,7 +159,7 @@ export class Throttles {
     for (const id of throttled.difference(liveBrokers)) {
       warn(
         `Broker ${id} is down, and may still be throttled. If it returns, run odradek configs ` +
-          `--alter --broker ${id} --delete-config ${THROTTLE_RATES.join(",")}`,
+          `alter --broker ${id} --delete-config ${THROTTLE_RATES.join(",")}`,
       );
     }
   }

@@ -74,6 +74,6 @@ function subtopologiesOf(group: StreamsGroupDescription) {
   if (group.subtopologies !== null) return group.subtopologies;
   throw new OperationFailed(
     `The broker does not report the topology of streams group '${group.groupId}': name its ` +
-      "topics with --input-topic, and delete internal ones with odradek topics --delete",
+      "topics with --input-topic, and delete internal ones with odradek topics delete",
   );
 }

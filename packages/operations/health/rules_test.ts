@@ -388,7 +388,7 @@ const CASES: readonly RuleCase[] = [
   [
     "failed-authentication",
     { logged: [{ ...refused("al;ice", 9e4), count: 5 }], scramUsers: new Map() },
-    /^user "al;ice": .* the user does not exist: odradek configs --alter --user 'al;ice' --add/,
+    /^user "al;ice": .* the user does not exist: odradek configs alter --user 'al;ice' 'SCRAM/,
   ],
   [
     "failed-authentication",

@@ -125,7 +125,7 @@ function topicFindings(facts: MigrationFacts): Finding[] {
     const names = same.map(({ topic }) => topic);
     return migrationFinding("topic-config", {
       message: `Odradek ignores ${name} of ${counted("topic", names)}: ${same[0]?.problem}`,
-      remedy: `Change it, or remove it with \`odradek configs --alter --delete-config ${name}\``,
+      remedy: `Change it, or remove it with \`odradek configs alter --delete-config ${name}\``,
     });
   });
   if (tiered.length === 0) return findings;

@@ -194,7 +194,7 @@ function dynamicFindings(id: number, details: NodeDetails | undefined): Finding[
       return [];
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      const remedy = "Change or delete it with `odradek configs --alter`";
+      const remedy = "Change or delete it with `odradek configs alter`";
       return [migrationFinding("rejected-config", { nodes: [id], message: error.message, remedy })];
     }
   });

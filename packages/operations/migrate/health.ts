@@ -64,7 +64,7 @@ function reassignments({ partitions }: ClusterSnapshot): Finding[] {
   if (moving.length === 0) return [];
   const names = moving.map(partitionName);
   const message = `A reassignment is in progress for ${counted("partition", names)}`;
-  const remedy = "Wait for it, or cancel it with `odradek reassign-partitions --cancel`";
+  const remedy = "Wait for it, or cancel it with `odradek reassign-partitions cancel`";
   return [migrationFinding("reassignment", { message, remedy })];
 }
 

@@ -1,6 +1,7 @@
 // Judges a link for the console and the command line. A link is healthy only if the leader of every
 // partition has recently confirmed it.
 
+import { shellName } from "@odradek/base/texts/shell_word";
 import type { Cluster } from "@odradek/client";
 import {
   type LinkStatus,
@@ -71,7 +72,7 @@ export function linkHealth(link: LinkStatus): LinkHealth {
 /** The next step for mirrors that their source can no longer complete. */
 export function failoverRemedy(link: string, topics: readonly string[]): string {
   const flags = [...new Set(topics)].map((topic) => `--topic ${topic}`).join(" ");
-  const command = `odradek mirror failover --link ${link} ${flags}`;
+  const command = `odradek mirror failover ${shellName("--link", link)} ${flags}`;
   return (
     "To keep the copied records and accept writes, permanently without the records that only " +
     `the source has, run: ${command}`
@@ -81,9 +82,10 @@ export function failoverRemedy(link: string, topics: readonly string[]): string 
 /** The alternative to a failover of halted mirrors. The command takes one topic. */
 export function resyncRemedy(link: string, topics: readonly string[]): string {
   const topic = new Set(topics).size === 1 ? topics[0] : "TOPIC";
+  const command = `odradek mirror resync ${shellName("--link", link)} --topic ${topic}`;
   return (
     "To copy a topic that the source still has again, losing the records and group offsets that " +
-    `only this cluster has, run: odradek mirror resync --link ${link} --topic ${topic}`
+    `only this cluster has, run: ${command}`
   );
 }
 

@@ -52,7 +52,7 @@ export const DEFAULT_SETTINGS: LinkSettings = {
 export const FROZEN_ACLS_TEXT = "Permissions that the source revokes now stay in force here";
 const OUTDATED_TEXT = `A broker runs a release before 0.5.0: ${UPGRADE_RULE}`;
 const KEPT_TEXT = "although excluded, or deleted or denied at the source, until a failover";
-const STALLED_TEXT = "Overrides do not reach halted or paused mirrors: use odradek configs --alter";
+const STALLED_TEXT = "Overrides do not reach halted or paused mirrors: use odradek configs alter";
 const SETTING_FLAGS = {
   topics: "topicPattern",
   "exclude-topics": "excludedTopicPattern",

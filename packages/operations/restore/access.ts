@@ -53,7 +53,7 @@ export async function assessTopicAccess(
     if (operation !== "Read" || denied.length === 0) continue;
     const past = `In the backup, an ACL denies Read to ${counted("principal", denied)}`;
     const risk = `${past}, but none does for ${name} now`;
-    const remedy = "First add it with odradek acls --add --deny-principal";
+    const remedy = "First add it with odradek acls add --deny-principal";
     addExposure({ risk, remedy }, request, findings);
   }
 }

@@ -31,7 +31,7 @@ export async function releaseSource(
     const own = (await describeBackups(cluster))?.points.find((one) => one.id === id);
     if (own?.holders.includes(as)) await holdBackup(cluster, id, { holder: as, release: true });
   } catch (error) {
-    const remedy = `Run odradek backup hold --release --point ${id}`;
+    const remedy = `Run odradek backup hold ${id} --release`;
     report({ type: "warning", message: `Point ${id} is still held: ${reason(error)}. ${remedy}` });
   }
 }

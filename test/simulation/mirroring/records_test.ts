@@ -258,8 +258,8 @@ scenario("a deleted topic, a recreated one and another cluster halt it", {}, asy
   const copied = await bytesOf(b.leader());
   await a.admin.deleteTopics([TOPIC]);
   await b.reports(/halted.*deleted the topic/);
-  await assertFails(b.resync(), /has no topic.*mirror failover --link a --topic orders/);
-  await assertFails(b.promote(), /deleted the topic\n.*mirror failover --link a --topic orders/);
+  await assertFails(b.resync(), /has no topic.*mirror failover a --topic orders/);
+  await assertFails(b.promote(), /deleted the topic\n.*mirror failover a --topic orders/);
   await a.createTopic(TOPIC, { "retention.bytes": "1" });
   await a
     .connect()

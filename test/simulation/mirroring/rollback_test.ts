@@ -174,7 +174,7 @@ scenario("a failover of a halted mirror warns of the source's records", {}, asyn
     /only this cluster has.*mirror resync.*only the source has.*mirror failover/,
   );
   const { warnings } = await planFailover(b.context, { link: "a" });
-  assert.match(warnings.join(), /source may be available.*mirror resync --link a --topic orders/);
+  assert.match(warnings.join(), /source may be available.*mirror resync a --topic orders/);
   await a.createTopic("other");
   await b.mirror(a, { topicPattern: "other" });
   await b.pass(1000);

@@ -32,7 +32,7 @@ export const throttledClients: Rule = ({ samples }) =>
         subject,
         message: `it ${what} more than its quota allows, and is throttled by ${wait} per response`,
         sinceMs: null,
-        remedy: `raise its ${key} with odradek configs --alter, or reduce its load`,
+        remedy: `raise its ${key} with odradek configs alter, or reduce its load`,
         files: ["config/quotas.json", `metrics/${worst?.node}/second.txt`],
       };
     });
@@ -112,8 +112,7 @@ export const rejectedProducers: Rule = ({ rejections }) =>
       )} rejected new producers in the last minute, because this limit is reached`,
       remedy:
         "the broker's log names the clients that create most ids. Fix them, or raise the limit " +
-        `with odradek configs --alter --entity-type brokers --entity-default ` +
-        `--add-config ${limit}=N`,
+        `with odradek configs alter --broker-defaults ${limit}=N`,
       files: ["features/rejections.json"],
     }),
   );
@@ -167,7 +166,7 @@ export const deniedClients: Rule = (facts) =>
       subject: principal,
       message: `${requests} from ${host} ${count === 1 ? "was" : "were"} denied: ${permissions}`,
       sinceMs: lines[0]?.timeMs ?? null,
-      remedy: `if this user should have access: odradek acls --add ${rule}`,
+      remedy: `if this user should have access: odradek acls add ${rule}`,
       files: [...new Set(lines.map(({ file }) => file))],
     };
   });

@@ -72,7 +72,7 @@ test("topicFindings say which topic cannot be made, and what to set", () => {
     [told({ shareState: few })[0], /^share groups: __share_group_state .* set share\.coordinator/],
     [told({ named: few })[0], /^new topics: .* set default\.replication\.factor to the number/],
     [told({ named: taken }, "a_b")[0], /^topic a_b: .*it collides.* choose another name/],
-    [told({ isAutomatic: false }, "t")[0], /^topic t: the topic does not exist.* topics --create/],
+    [told({ isAutomatic: false }, "t")[0], /^topic t: the topic does not exist.* topics create/],
   ];
   assert.equal(told({ isAutomatic: false, isThere: true }, "t"), []);
   for (const [line = "", expected] of cases) assert.match(line, expected);

@@ -1,6 +1,7 @@
 // Rules about tiering, backups, restores and mirrors. They use the verdicts of each feature's own
 // status command, so the two cannot disagree.
 
+import { shellName } from "@odradek/base/texts/shell_word";
 import { unreadableMessage, unreadableRemedy } from "@odradek/metadata/extensions/messages";
 import { backupHealth, graceText } from "../../backup/health.ts";
 import { linkHealth } from "../../mirroring/health.ts";
@@ -104,6 +105,8 @@ export const unhealthyMirrors: Rule = ({ mirrors = [] }) =>
       severity: state === "halted" || state === "failing" ? "error" : "warning",
       subject: "mirrors",
       message: summary,
-      remedy: `see odradek mirror status --link ${name}, and docs/operate/mirroring.md`,
+      remedy:
+        `see odradek mirror status ${shellName("--link", name)}, ` +
+        "and docs/operate/mirroring.md",
       files: ["features/mirrors.json"],
     }));

@@ -1,7 +1,7 @@
 // Rules about groups that stand still, and transactions that never end.
 
 import { keyOf } from "@odradek/base";
-import { shellWord } from "@odradek/base/texts/shell_word";
+import { shellName, shellWord } from "@odradek/base/texts/shell_word";
 import { isSchedulerGroup } from "@odradek/protocol/queues/names";
 import type { ReportFacts, ToldGroup } from "../../diagnosis/facts/facts.ts";
 import type { FindingFields } from "../finding.ts";
@@ -139,7 +139,7 @@ export const hangingTransactions: Rule = ({ offsets, transactions, manifest }) =
             `${place.lastStable}`,
           sinceMs: one.lastTimestamp,
           remedy:
-            `odradek transactions abort --topic ${topic} --partition ${partition} ` +
+            `odradek transactions abort ${shellName("--topic", topic)} --partition ${partition} ` +
             `--start-offset ${one.transactionStart}`,
           files: manifest.files.flatMap(({ file }) => (/^topics\/offsets-/.test(file) ? file : [])),
         },
@@ -164,7 +164,7 @@ export const overdueTransactions: Rule = ({ transactions, manifest }: ReportFact
         sinceMs: startedMs ?? null,
         remedy:
           `see the log of node ${coordinator}, its coordinator; odradek transactions ` +
-          `force-terminate --transactional-id ${shellWord(transactionalId)} aborts it`,
+          `force-terminate ${shellName("--transactional-id", transactionalId)} aborts it`,
         files: [`groups/transactions-${coordinator}.jsonl`, `nodes/${coordinator}/log/`],
       },
     ];

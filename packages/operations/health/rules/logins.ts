@@ -92,7 +92,7 @@ function remedyOf({ user = "", why }: RefusedLogin, { scramUsers, kubernetes }: 
       ? "the user does not exist"
       : `this user has credentials for ${known.join(" and ")} only, not for ${mechanism}`;
   const name = shellWord(user);
-  const change = `--alter --user ${name} --add-config '${mechanism}=[password-file=FILE]'`;
+  const change = `alter --user ${name} '${mechanism}=[password-file=FILE]'`;
   const chart =
     "; with the Helm chart, add it to the Secret named by users.secret and run helm upgrade, " +
     "which creates the users";

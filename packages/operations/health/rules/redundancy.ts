@@ -80,7 +80,7 @@ function remedyOf(
   const most = exposed.reduce((max, { replicas }) => Math.max(max, replicas.length), 0);
   if (most >= REDUNDANT_REPLICAS) {
     const [topic] = topicsOf(exposed.filter(({ replicas }) => replicas.length === most));
-    const command = `odradek configs --alter --topic ${topic} --add-config min.insync.replicas`;
+    const command = `odradek configs alter --topic ${topic} min.insync.replicas`;
     return `add replicas, or lower the minimum of each topic: ${command}=${most - 1}`;
   }
   const factor = Math.min(REDUNDANT_REPLICAS, brokerCount);
@@ -91,7 +91,7 @@ function remedyOf(
   const isAll =
     topics.length > NAMED_TOPICS_MAX && all.every(({ replicas }) => replicas.length <= target);
   const pattern = isAll ? ".*" : topics.map((name) => name.replaceAll(".", "\\.")).join("|");
-  const command = `odradek topics --alter --topic '${pattern}' --replication-factor ${target}`;
+  const command = `odradek topics alter --topic '${pattern}' --replication-factor ${target}`;
   return canGrow ? command : `run three brokers, as in ${GUIDE}, and then: ${command}`;
 }
 

@@ -41,7 +41,7 @@ export const differentSettings: Rule = ({ brokerSettings }) => {
         sinceMs: null,
         remedy:
           "use the same value in every configuration file, or set a dynamic config for all " +
-          "brokers: odradek configs --alter --entity-type brokers --entity-default --add-config",
+          "brokers: odradek configs alter --broker-defaults KEY=VALUE",
         files: [...brokerSettings.keys()].map((node) => `config/broker-${node}.json`),
       },
     ];
@@ -60,7 +60,7 @@ export const guardExemptions: Rule = ({ brokerSettings }) => {
     sinceMs: null,
     remedy:
       "remove the key from the configuration files, or run " +
-      `odradek configs --alter --broker-defaults --delete-config ${EXEMPT_KEY}`,
+      `odradek configs alter --broker-defaults --delete-config ${EXEMPT_KEY}`,
     files: nodes.map(({ node }) => `config/broker-${node}.json`),
   }));
 };

@@ -39,7 +39,7 @@ function unicodeSpaceFindings(facts: MigrationFacts): Finding[] {
     [...configs].flatMap(([key, value]): Finding[] => {
       const problem = unicodeSpaceProblem(key, value);
       if (problem === undefined) return [];
-      const remedy = "Set it again with `odradek configs --alter`";
+      const remedy = "Set it again with `odradek configs alter`";
       return [migrationFinding("unreadable-config", { message: `${name}: ${problem}`, remedy })];
     }),
   );

@@ -59,9 +59,7 @@ export async function planReplay(
   }
   const needed = (ranges.at(-1)?.partition ?? 0) + 1;
   if ((await partitionsOf(context, topic)).length < needed) {
-    obstacles.push(
-      `Topic ${topic} needs ${needed} partitions: add them with odradek topics --alter`,
-    );
+    obstacles.push(`Topic ${topic} needs ${needed} partitions: add them with odradek topics alter`);
   }
   warnings.push("They follow newer records, and repeat any that producers have sent again");
   warnings.push("They keep their timestamps, so the topic's retention may delete old ones at once");

@@ -5,6 +5,7 @@
 // two commands that would each delete one copy, at least one therefore stops.
 
 import { unlessAborted, type Uuid, ZERO_UUID } from "@odradek/base";
+import { shellName } from "@odradek/base/texts/shell_word";
 import { OFFSET_TIMES, unwrap } from "@odradek/client";
 import { isCopiedEpoch } from "@odradek/metadata/copies";
 import { isLostLink, lostLinkMessage } from "@odradek/metadata/mirroring/state";
@@ -154,7 +155,8 @@ async function readIsFenced(context: OperationContext, name: string): Promise<bo
 }
 
 function fenceRemedy(topic: string): string {
-  return `complete the resync or switch, or run odradek mirror unfence --topic ${topic}`;
+  const name = shellName("--topic", topic);
+  return `complete the resync or switch, or run odradek mirror unfence ${name}`;
 }
 
 /** A plan that has obstacles is never executed, so it must name the fence itself. */

@@ -103,7 +103,7 @@ for (const phase of ["plan", "execution"]) {
       assert.match(blocked.obstacles.join(), /up to 1 record/);
       warnings.push(...blocked.warnings);
     } else await assertFails(resync(recording(b.context, warnings), plan), /Nothing was deleted/);
-    assert.match(warnings.join(), /orders is still fenced.*mirror unfence --topic orders/);
+    assert.match(warnings.join(), /orders is still fenced.*mirror unfence orders/);
     await assertFails(b.produce("y"), /fenced/);
     await b.resync(TOPIC, true);
     await assertIdentical(a, b);

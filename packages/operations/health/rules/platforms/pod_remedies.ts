@@ -36,7 +36,7 @@ export function podRemedy(
   }
   return (
     `pod ${name} does not exist: if the broker was decommissioned: odradek cluster unregister ` +
-    `--id ${id}; otherwise scale its StatefulSet or node pool back up`
+    `${id}; otherwise scale its StatefulSet or node pool back up`
   );
 }
 
