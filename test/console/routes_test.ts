@@ -69,7 +69,7 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "records.tail": [{ topic }, 403],
   "records.get": [{ topic, partition: 0, offset: 0 }, 403],
   "records.export": [{ ...search, format: "csv", limit: 10 }, 403],
-  "records.produce": [{ topic, key: null, value: "x", headers: [] }, 403],
+  "records.produce": [{ topic, key: null, value: "1", headers: [] }, 403],
   "records.republish": [{ topic, source: { topic, partition: 0, offset: 0 } }, 403],
   "records.planDeletion": [{ topic, before: "end" }, 403],
   "deadLetters.plan": [{ topic }, 403],
