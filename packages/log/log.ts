@@ -24,8 +24,14 @@ import { BatchList, type ListRequest } from "./reading/batch_list.ts";
 import { ColdBytes, unlessCold, warmFor, withoutBlocking } from "./reading/cold.ts";
 import { abortedBetween, bytesBetween, readSlice, readTail } from "./reading/lookups.ts";
 import type { LogSlice, ReadRequest } from "./reads.ts";
-import { deleteRemovedFiles, expired, removeExpired, removeFirst } from "./removal.ts";
-import type { RetentionDeletion } from "./retention.ts";
+import {
+  deleteRemovedFiles,
+  expired,
+  previewRetention,
+  removeExpired,
+  removeFirst,
+} from "./removal.ts";
+import type { RetentionDeletion, RetentionLimits, RetentionPreview } from "./retention.ts";
 import { roll } from "./rolling.ts";
 import { ClosedSegment } from "./scrub/closed_segment.ts";
 import { type Ahead, isOverdue, mustRoll } from "./segments/roll.ts";
@@ -353,6 +359,11 @@ export class PartitionLog {
   /** The segments that retention would remove now. Returns a promise if it must access the disk. */
   expired(highWatermark: number): readonly Segment[] | Promise<readonly Segment[]> {
     return expired(this.#core, highWatermark);
+  }
+
+  /** Undefined for a tiered log and one without timestamps, whose retention needs I/O. */
+  previewRetention(limits: RetentionLimits, highWatermark: number): RetentionPreview | undefined {
+    return previewRetention(this.#core, limits, highWatermark);
   }
 
   /** Applies retention, which may roll the log. Nothing may be appended until it resolves. */

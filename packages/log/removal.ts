@@ -7,6 +7,8 @@ import {
   expiredSegments,
   expiryReason,
   type RetentionDeletion,
+  type RetentionLimits,
+  type RetentionPreview,
   type RetentionTerms,
 } from "./retention.ts";
 import { roll } from "./rolling.ts";
@@ -25,6 +27,22 @@ export function expired(
   if (!segments.some(isUntimed)) return expiredBy(NO_TIMES, core, highWatermark);
   return modifiedTimes(files, directory, segments)
     .then((times) => expiredBy(times, core, highWatermark));
+}
+
+/** As `PartitionLog.previewRetention`. */
+export function previewRetention(
+  core: LogCore,
+  limits: RetentionLimits,
+  highWatermark: number,
+): RetentionPreview | undefined {
+  const { segments } = core;
+  if (core.tier !== undefined || segments.some(isUntimed)) return undefined;
+  const terms = { ...termsOf(NO_TIMES, core, highWatermark), limits };
+  const kept = segments[expiredSegments(segments, terms).length];
+  return {
+    startOffset: Math.max(core.logStartOffset, kept?.baseOffset ?? core.endOffset),
+    keptTimestamp: kept?.largestTimestamp.timestamp ?? -1,
+  };
 }
 
 const NO_TIMES: ReadonlyMap<number, number> = new Map();

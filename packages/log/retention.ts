@@ -32,6 +32,13 @@ export interface RetentionDeletion {
   readonly lastOffset: number;
 }
 
+/** The first segment that a pass of retention would keep. */
+export interface RetentionPreview {
+  readonly startOffset: number;
+  /** Its largest timestamp; -1 if it has no records. */
+  readonly keptTimestamp: number;
+}
+
 type Rule = (segment: Segment, next: Segment | undefined) => boolean;
 
 /**

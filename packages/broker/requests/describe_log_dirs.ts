@@ -43,7 +43,9 @@ export function describeLogDirsEndpoint(
         withLogEnd: request.includeLogEnds,
         tieringOf: (replica) => (request.includeTiering ? tieringDraft(replica, services) : null),
       });
-      const response = { errorCode: errors.NONE.code, results };
+      const hasPreview = request.topics?.some(({ retention }) => retention);
+      const checkMs = hasPreview ? services.config.value("log.retention.check.interval.ms") : 0;
+      const response = { errorCode: errors.NONE.code, results, retentionCheckMs: BigInt(checkMs) };
       if (!request.includeTiering) return response;
       const prefixes = [...sweepLedger(services.image()).values()].flat();
       return { ...response, pendingDeletions: prefixes.length };
@@ -66,11 +68,18 @@ export async function describeLogDirs(
   const { partitions, logDirs, image, nodeId, clock } = services;
   const cordoned = image().brokers.get(nodeId)?.cordonedDirectories ?? [];
   const asked = await runSliced(clock, replicasOf(services, request), context);
+  const limits = new Map(
+    request.topics?.flatMap(({ topic, retention: one }) =>
+      one ? [[topic, { ms: Number(one.ms), bytes: Number(one.bytes) }]] : [],
+    ),
+  );
   const outcomes: Awaited<ReturnType<typeof partitions.located>>[number][] = [];
   for (let at = 0; at < asked.length; at += SLICE_ENTRIES) {
     if (at > 0) await nextTurn(clock);
     const slice = asked.slice(at, at + SLICE_ENTRIES);
-    const refs = slice.map(({ topicId, partition }) => ({ topicId, partition, withLogEnd }));
+    const refs = slice.map(({ topic, topicId, partition }) => {
+      return { topicId, partition, withLogEnd, retention: limits.get(topic) };
+    });
     outcomes.push(...(await partitions.located(refs)));
   }
   const found = asked.flatMap((replica, i) => {
@@ -137,6 +146,13 @@ function byTopic(
         one.isFuture || one.logEnd === undefined
           ? null
           : { ...one.logEnd, endOffset: BigInt(one.logEnd.endOffset) },
+      retention:
+        one.retention === undefined
+          ? null
+          : {
+              startOffset: BigInt(one.retention.startOffset),
+              keptTimestamp: BigInt(one.retention.keptTimestamp),
+            },
     })),
   }));
 }

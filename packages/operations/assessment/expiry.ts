@@ -3,7 +3,7 @@
 import type { Cluster } from "@odradek/client";
 import { counted, durationText } from "../texts.ts";
 import type { ChangeFindings } from "./change.ts";
-import { countRecords, type ExpiryLimits } from "./record_counts.ts";
+import { countRecords, type ExpiryLimits, type RecordCount } from "./record_counts.ts";
 import { type Tightening, type TopicTransition, tighteningOf } from "./tightening.ts";
 
 export async function assessExpiry(
@@ -20,7 +20,8 @@ export async function assessExpiry(
   const counts = await countRecords(cluster, tightened);
   const names: string[] = [];
   for (const [topic, limits] of tightened) {
-    const { total = 0, expired = 0, isComplete = false, lacksSizes } = counts.get(topic) ?? {};
+    const count = counts.get(topic);
+    const { total = 0, expired = 0, isComplete = false, lacksSizes } = count ?? {};
     const report = (message: string): void => {
       findings.consequences.push({ kind: "data-loss", needsOverride: limits.isReset, message });
     };
@@ -28,7 +29,10 @@ export async function assessExpiry(
     if (!isComplete) names.push(topic);
     const lead = `With ${limitsText(limits)}`;
     if (lacksSizes) report(`${lead}, up to ${records} expire; its size could not be read`);
-    else if (expired > 0) report(`${lead}, about ${expired} of ${records} expire`);
+    else if (count !== undefined && expired > 0) {
+      const cutoffMs = cluster.clock.now() - limits.ms;
+      report(`${lead}, ${expiryText(count, records, cutoffMs)}`);
+    }
     if (limits.startsCompaction && total > 0) {
       report(`Compaction keeps only the latest record of each key, of about ${records}`);
     }
@@ -38,6 +42,27 @@ export async function assessExpiry(
     `An unknown number of records expire in ${counted("topic", names)}: a leader is ` +
     "unavailable, or you lack Describe on the topic";
   findings.unknown.push({ subject: "topics", cause: "response", names, message });
+}
+
+/** A record that is older than `cutoffMs` exceeds the time limit. */
+function expiryText({ expired, segments }: RecordCount, records: string, cutoffMs: number): string {
+  const rule = "Retention deletes only whole segments";
+  if (segments === undefined) return `up to about ${expired} of ${records} expire. ${rule}`;
+  const { deleted, checkIntervalMs, keptTimestamp } = segments;
+  const check = `at the next retention check, within ${exactDuration(checkIntervalMs)}`;
+  const first = `${deleted === 0 ? "none" : `about ${deleted}`} of ${records} expire ${check}`;
+  if (expired === deleted) return first;
+  const when =
+    keptTimestamp < 0
+      ? "until the partition exceeds the limit even without that segment"
+      : "until the newest record of the segment expires: in " +
+        `${exactDuration(Math.ceil(keptTimestamp - cutoffMs))}, or later if it gets more records`;
+  const rest = `about ${recordsText(expired - deleted)} beyond the limit`;
+  return `${first}. ${rule}, so it keeps ${rest} ${when}`;
+}
+
+function exactDuration(ms: number): string {
+  return ms < 1000 ? `${Math.max(0, ms)} ms` : durationText(ms);
 }
 
 /** A deletion is explicit about its records, so an unknown count does not reject it. */
@@ -56,7 +81,7 @@ export async function assessDeletions(
 }
 
 function limitsText({ ms, bytes }: ExpiryLimits): string {
-  const time = ms < Infinity ? [`retention.ms=${ms} (${durationText(ms)})`] : [];
+  const time = ms < Infinity ? [`retention.ms=${ms} (${exactDuration(ms)})`] : [];
   return [...time, ...(bytes < Infinity ? [`retention.bytes=${bytes}`] : [])].join(" and ");
 }
 

@@ -12,6 +12,7 @@ import {
   type ResponseDraft,
   string,
 } from "../schema/mod.ts";
+import { RETENTION_TAG, retentionLimits, retentionPreview } from "./odradek/retention_preview.ts";
 import { TIERING_TAG, tieringStatus } from "./odradek/tiering_status.ts";
 import { logEnd, RECOVERY_TAG } from "./odradek/unclean_recovery.ts";
 
@@ -32,6 +33,8 @@ const logDir = {
       tiering: tieringStatus.since(2).nullable().default(null).tag(TIERING_TAG).ignorable(),
       /** An extension of this project. Null unless it is requested and the replica is current. */
       logEnd: logEnd.since(2).nullable().default(null).tag(RECOVERY_TAG).ignorable(),
+      /** An extension of this project. Null unless it is requested and needs no I/O. */
+      retention: retentionPreview.since(2).nullable().default(null).tag(RETENTION_TAG).ignorable(),
     }),
   }),
   /** Of the volume (KIP-827); -1: not known. */
@@ -49,7 +52,12 @@ export const DescribeLogDirs = api({
   flexibleSince: 2,
   request: {
     /** null: all. */
-    topics: array({ topic: string, partitions: array(int32) }).nullable(),
+    topics: array({
+      topic: string,
+      partitions: array(int32),
+      /** An extension of this project. */
+      retention: retentionLimits.since(2).nullable().default(null).tag(RETENTION_TAG).ignorable(),
+    }).nullable(),
     /** An extension of this project. */
     includeTiering: boolean.since(2).default(false).tag(TIERING_TAG).ignorable(),
     /** An extension of this project. */
@@ -62,6 +70,8 @@ export const DescribeLogDirs = api({
     results: array(logDir),
     /** An extension of this project: the number of prefixes in the sweep ledger, if requested. */
     pendingDeletions: int32.since(2).default(0).tag(TIERING_TAG).ignorable(),
+    /** An extension of this project: `log.retention.check.interval.ms`, with `retention`. */
+    retentionCheckMs: int64.since(2).default(0n).tag(RETENTION_TAG).ignorable(),
   },
 });
 export type DescribeLogDirsRequest = Request<typeof DescribeLogDirs>;

@@ -224,7 +224,9 @@ export class OwnPartitions implements PartitionService {
         const future = this.#partitions.moves.futureOf(call);
         const located = { directoryId: directory.id, sizeBytes: log.sizeBytes, lag };
         const tiered = tiering && { tiering: tiering.status() };
-        const answer = { ...located, ...tiered, ...(future && { future }) };
+        const retention = call.retention && log.previewRetention(call.retention, highWatermark);
+        const extras = { ...tiered, ...(future && { future }), ...(retention && { retention }) };
+        const answer = { ...located, ...extras };
         if (call.withLogEnd !== true) return answer;
         // The latest epoch would not do: a leader records its epoch before it has any record of it.
         const { endOffset } = log;

@@ -13,6 +13,7 @@ import { previewChange } from "@odradek/operations/assessment/assess";
 import { checkPartition } from "@odradek/operations/groups/topics";
 import { OperationFailed } from "@odradek/operations/operation";
 import { offsetsAt, readBounds } from "@odradek/operations/records/browse";
+import { olderRecordWarnings } from "@odradek/operations/records/older_records";
 import { counted, placeName } from "@odradek/operations/texts";
 import { int32, integer, name, object, oneOf, optional, type ParsedBy } from "../input.ts";
 import type { ConsoleOptions } from "../options.ts";
@@ -34,7 +35,8 @@ async function describe({ admin }: Cluster, topic: string): Promise<TopicView> {
   return unwrap((await admin.describeTopics([topic])).get(topic));
 }
 
-async function cutsOf(cluster: Cluster, view: TopicView, input: ParsedBy<typeof DELETION>) {
+/** The offsets that each partition keeps. */
+async function keptOf(cluster: Cluster, view: TopicView, input: ParsedBy<typeof DELETION>) {
   const { topic, before } = input;
   const value = before === "end" ? -1 : integer().parse(input.value, "value");
   checkPartition(view, input.partition);
@@ -50,15 +52,14 @@ async function cutsOf(cluster: Cluster, view: TopicView, input: ParsedBy<typeof 
   // The ends are read first: if no record is recent enough, all records before them are older.
   const bounds = await readBounds(cluster, scope);
   const byTime = before === "time" ? await offsetsAt(cluster, scope, value) : undefined;
-  return bounds.flatMap(({ partition, start, end }, i) => {
+  return bounds.map((all, i) => {
+    const { partition, start, end } = all;
     const found = byTime?.[i] ?? value;
     if (before === "offset" && found > end) {
       throw new HttpError(422, `Invalid offset ${found}: partition ${partition} ends at ${end}`);
     }
     const offset = found < 0 ? end : Math.min(found, end);
-    return offset > start
-      ? { topic, partition, offset, deleted: offset - start, kept: end - offset }
-      : [];
+    return { ...all, start: Math.max(start, offset), deleted: Math.max(0, offset - start) };
   });
 }
 
@@ -93,7 +94,12 @@ const planDeletion = route({
     const { cluster } = context;
     rejectStateTopic(topic);
     const view = await describe(cluster, topic);
-    const rows = await cutsOf(cluster, view, input);
+    const bounds = await keptOf(cluster, view, input);
+    const rows = bounds.flatMap(({ partition, start: offset, end, deleted }) =>
+      deleted > 0 ? { topic, partition, offset, deleted, kept: end - offset } : [],
+    );
+    const kept = { topic, bounds, beforeMs: input.value ?? 0, signal: context.signal };
+    const older = input.before === "time" ? await olderRecordWarnings(cluster, kept) : [];
     const cuts = rows.map(({ partition, offset }) => ({ topic, partition, offset }));
     const check = async () => {
       const { warnings, obstacles, risks } = await previewChange(cluster, { deleteRecords: cuts });
@@ -114,7 +120,8 @@ const planDeletion = route({
       run: (running) => execute(running.cluster, cuts),
     };
     const step = `Raise the log start offset of ${counted("partition", cuts.map(placeName))}`;
-    const plan = { steps: cuts.length === 0 ? [] : [step], ...previewed };
+    const warnings = [...previewed.warnings, ...older];
+    const plan = { steps: cuts.length === 0 ? [] : [step], ...previewed, warnings };
     return { ...previewOf(plan, task, context), rows: rows.slice(0, ROWS_MAX), total: rows.length };
   },
 });

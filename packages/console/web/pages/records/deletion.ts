@@ -1,6 +1,6 @@
 // The dialog that deletes the first records of a topic or a partition.
 
-import type { ComponentChild, VNode } from "preact";
+import type { ComponentChild } from "preact";
 import type { FormValues } from "../../components/dialog.ts";
 import { fieldRow, numberField, selectField, textField } from "../../components/fields.ts";
 import { showPlan } from "../../components/plan_dialog.ts";
@@ -25,16 +25,18 @@ const COLUMNS: readonly TableColumn<Plan["rows"][number]>[] = [
   numberColumn("Kept", "kept"),
 ];
 
-function fields(values: FormValues | undefined, partition: number | undefined): VNode {
+function fields(values: FormValues | undefined, partition: number | undefined): ComponentChild {
   const before = values?.text("before");
-  return fieldRow(
-    numberField("partition", "Partition", { min: 0, placeholder: "All", value: partition }),
-    selectField("before", "Delete", RANGES),
+  return [
+    fieldRow(
+      numberField("partition", "Partition", { min: 0, placeholder: "All", value: partition }),
+      selectField("before", "Delete", RANGES),
+    ),
     before === "time" &&
       textField("time", "Local time", { type: "datetime-local", required: true }),
     before === "offset" &&
       numberField("offset", "First offset to keep", { required: true, min: 0 }),
-  );
+  ];
 }
 
 function details({ rows, total }: Plan): ComponentChild {
