@@ -69,8 +69,19 @@ export interface AppAccess {
   authorize(caller: Caller, operation: Operation, resource: Resource): boolean;
   /** Like `authorize` without logging, for filtering lists. */
   allows(caller: Caller, operation: Operation, resource: Resource): boolean;
+  /** The Deny ACL that decides against an operation, if there is one. */
+  denyingAcl(caller: Caller, operation: Operation, resource: Resource): DenyingAcl | undefined;
   /** Whether the ACLs allow an operation on every resource of a type, from every host. */
   allowsAll(principal: Principal, operation: Operation, type: Resource["type"]): boolean;
   /** Whether an ACL that applies to the principal names a host. */
   hasHostRules(principal: Principal): boolean;
+}
+
+/** The numbers are those of the protocol. */
+export interface DenyingAcl {
+  readonly principal: string;
+  readonly host: string;
+  readonly operation: number;
+  readonly resourceName: string;
+  readonly patternType: number;
 }

@@ -8,6 +8,7 @@ import { throwIfRefused } from "@odradek/client/refused";
 import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import { CONFIG_RESOURCE } from "@odradek/metadata/image";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
+import { COMMANDS, quoted } from "./commands.ts";
 import { missingPermissions } from "./assessment/permissions.ts";
 import type { Assumptions } from "./assumptions.ts";
 import { type OperationContext, OperationFailed, waitUntil } from "./operation.ts";
@@ -124,7 +125,7 @@ async function waitForBrokers(
     );
     return lists.every((list) => !list || isCurrent(list.map(({ entry }) => entry))) || undefined;
   };
-  const timeoutMessage = `A broker has an old value of ${KEY}: see odradek health --cluster`;
+  const timeoutMessage = `A broker has an old value of ${KEY}: see ${quoted(COMMANDS.health())}`;
   await waitUntil(context, check, { timeoutMs: PROPAGATION_MS, everyMs: 50, timeoutMessage });
 }
 

@@ -4,11 +4,21 @@ import type { TopicPartition } from "@odradek/client";
 
 const NAMED = 5;
 
-/** `3 partitions (a-0, a-1, b-0)`, with no more than five names. */
+/** By convention, the topics and groups of Kafka and its tools begin with an underscore. */
+function ownFirst(names: readonly string[]): string[] {
+  return names.toSorted((a, b) => Number(a.startsWith("_")) - Number(b.startsWith("_")));
+}
+
+/** The distinct topics, with internal ones last. */
+export function topicsOf(partitions: readonly { readonly topic: string }[]): string[] {
+  return ownFirst([...new Set(partitions.map(({ topic }) => topic))]);
+}
+
+/** `3 partitions (a-0, a-1, b-0)`, with no more than five names. Internal ones come last. */
 export function counted(what: string, names: readonly string[]): string {
   const more = names.length > NAMED ? `, and ${names.length - NAMED} more` : "";
   const plural = names.length === 1 ? what : `${what}s`;
-  return `${names.length} ${plural} (${names.slice(0, NAMED).join(", ")}${more})`;
+  return `${names.length} ${plural} (${ownFirst(names).slice(0, NAMED).join(", ")}${more})`;
 }
 
 export function placeName({ topic, partition }: TopicPartition): string {

@@ -6,6 +6,7 @@ import { askCoordinators } from "@odradek/client/admin/ask_coordinators";
 import { throwIfRefused } from "@odradek/client/refused";
 import { errors } from "@odradek/protocol/errors";
 import { InitProducerId } from "@odradek/protocol/messages/init_producer_id";
+import { COMMANDS, quoted } from "./commands.ts";
 import { checkPlan } from "./assumptions.ts";
 import {
   type OperationContext,
@@ -74,7 +75,7 @@ export async function executeTransactionAbort(
     if (current.state === "Ongoing") await requestAbort(cluster, id);
     return undefined;
   };
-  const timeoutMessage = `The transaction of ${id} has not ended: see odradek health --cluster`;
+  const timeoutMessage = `The transaction of ${id} has not ended: see ${quoted(COMMANDS.health())}`;
   const ended = await waitUntil(context, readEnd, { timeoutMs: END_TIMEOUT_MS, timeoutMessage });
   if (ended.startedMs !== startedMs) {
     throw new OperationFailed(

@@ -107,7 +107,7 @@ test("a user signs in, and an empty cluster shows how to send a record", async (
   await page.getByRole("alert").waitFor();
   assert.equal(await violationsOf(page), []);
   await signIn(page, "admin");
-  await sees("echo hello | odradek produce --topic greetings");
+  await sees("echo hello | odradek produce greetings");
   await sees("No problems found");
   await seedShop(demo);
   await openTransaction(demo.connect(), "billing-worker-2");
@@ -304,7 +304,7 @@ test("dead letters are resent one by one and in bulk", async () => {
   await execute();
   const dialog = await fillDialog("Resend dead letters");
   await sees("Resend 6 records to orders", dialog);
-  await sees("odradek dead-letters resend --topic orders.dead --execute", dialog);
+  await sees("odradek dead-letters resend orders.dead --execute", dialog);
   await execute();
 });
 
@@ -389,35 +389,38 @@ test("clients are ranked by traffic, and a transaction is aborted", async () => 
 test("ACLs, users and quotas are added, changed and removed", async () => {
   await visit(page, "/access");
   await submit("Add ACL", {
-    "Principal": "User:erin",
+    "Principal": "User:guest",
     "Operation": "write",
     "Resource name": "emails",
   });
-  await submit("Delete: User:erin write emails");
+  const removal = await fillDialog("Delete: User:guest write emails");
+  await sees("will lose Write", removal);
+  await removal.getByLabel("Proceed anyway").check();
+  await button("Delete ACL", removal).click();
   const mistyped = await fillDialog("Add ACL", { "Principal": "user:zoe", "Resource name": "a" });
   await button("Add", mistyped).click();
   await mistyped.getByLabel("Proceed anyway").check();
   await button("Add", mistyped).click();
   await submit("Delete: user:zoe read a");
-  await row("User:erin").waitFor({ state: "detached" });
+  await row("User:guest").waitFor({ state: "detached" });
   await page.getByRole("link", { name: "Users" }).click();
   await submit("Add user", { Name: "erin", Password: "first" });
   await submit("Set password: erin", { Password: "second" });
   await submit("Delete: erin");
   await row("erin").waitFor({ state: "detached" });
   await page.getByRole("link", { name: "Quotas" }).click();
-  await submit("Add quota", { User: "erin", Limit: "1024" });
-  await submit("Edit: user erin producer_byte_rate", { producer_byte_rate: "2048" });
-  await sees("2 KiB/s", row("erin"));
-  await submit("Remove: user erin producer_byte_rate");
-  await row("erin").waitFor({ state: "detached" });
+  await submit("Add quota", { User: "guest", Limit: "1024" });
+  await submit("Edit: user guest producer_byte_rate", { producer_byte_rate: "2048" });
+  await sees("2 KiB/s", row("guest"));
+  await submit("Remove: user guest producer_byte_rate");
+  await row("guest").waitFor({ state: "detached" });
 });
 
 test("a user without ACLs is shown the ones that are missing, and signs out", async () => {
   const guest = (await openTab(browser, demo.url, PHONE)).page;
   await signIn(guest, "guest");
   await visit(guest, "/topics/orders");
-  await sees("acls --add --allow-principal User:guest --operation Describe --topic orders", guest);
+  await sees("acls add --allow-principal User:guest --operation Describe --topic orders", guest);
   await button("Menu", guest).click();
   await button("Sign out", guest).click();
   await sees("Sign in to shop", guest);

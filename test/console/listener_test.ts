@@ -12,6 +12,7 @@ import { type AppContext, serveApp } from "@odradek/http";
 import { readConsoleListener, readNodeConfig } from "@odradek/metadata/configs/mod";
 import { tcpTransport } from "@odradek/network";
 import { connectionFlagsOf } from "@odradek/node/http/console";
+import { serviceUrl } from "@odradek/node/http/service_url";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { ConsoleClient, securedSettings } from "./secured.ts";
@@ -64,6 +65,19 @@ test("the commands that it shows name a listener for clients", () => {
   assert.is(forHost, "--bootstrap-server 127.0.0.1:9094");
 });
 
+test("an HTTPS URL has the host that the listener's certificate names", () => {
+  const urlOf = (advertised: string, bound: string): string => {
+    const overrides = securedSettings(["PLAINTEXT://127.0.0.1:9092", `USERS://${advertised}:9094`]);
+    const { node } = readNodeConfig({ environment: {}, overrides });
+    const listener = readConsoleListener(node);
+    assert.ok(listener);
+    return serviceUrl(node, { ...listener, isSecure: true }, { host: bound, port: 9480 });
+  };
+  assert.is(urlOf("localhost", "127.0.0.1"), "https://localhost:9480");
+  assert.is(urlOf("kafka.example.com", "0.0.0.0"), "https://kafka.example.com:9480");
+  assert.is(urlOf("kafka.example.com", "127.0.0.1"), "https://127.0.0.1:9480");
+});
+
 test("a local cluster warns about a console port in use", async () => {
   await using server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -87,6 +101,7 @@ test("a read-only console rejects every change before it reaches a broker", asyn
     mechanisms: [],
     identify: async () => ({ principal: { type: "User", name: "ANONYMOUS" } }),
     authenticate: async () => ({ type: "User", name: "ANONYMOUS" }),
+    denyingAcl: () => undefined,
     hasHostRules: () => false,
     allowsAll: () => true,
   };

@@ -116,7 +116,7 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "users.setPassword": [{ user: "eve", mechanisms: ["SCRAM-SHA-512"], password: "x" }, 403],
   "users.delete": [{ user: "eve", mechanisms: ["SCRAM-SHA-512"] }, 403],
   "quotas.list": [{}, 403],
-  "quotas.set": [{ entity: { user: "eve" }, key: "producer_byte_rate", value: 1 }, 403],
+  "quotas.set": [{ entity: { user: "eve" }, key: "producer_byte_rate", value: 2048 }, 403],
 };
 const calls = Object.entries(CALLS);
 const SESSION_ROUTES = ["get", "open", "close", "redirect", "callback"].map(
@@ -218,7 +218,7 @@ test("a user without ACLs can read and change nothing", async ({ url, admin, clu
   const { grants } = JSON.parse((await guest.post("records.browse", search)).body.toString());
   assert.match(
     grants[0],
-    `acls --add --allow-principal User:guest --operation Read --topic ${topic}`,
+    `acls add --allow-principal User:guest --operation Read --topic ${topic}`,
   );
   assert.match(grants[0], / --command-config client.properties$/);
   await cluster.admin.createAcls([acl]);
@@ -329,7 +329,7 @@ test("a session ends with its user, and a host ACL excludes the user", async ({
       async () => (await dana.post("topics.list", {})).status === status,
     );
   const fromHost = { ...acl, principal: "User:dana", host: "127.0.0.1" };
-  await admin.call("acls.create", fromHost);
+  await admin.call("acls.create", { ...fromHost, isConfirmed: true });
   await becomes(403);
   await admin.call("acls.delete", fromHost);
   await becomes(200);
@@ -361,11 +361,11 @@ test("responses have a strict policy, and only listed files are served", async (
   assert.not.match(JSON.stringify(configs), PASSWORDS.admin);
 });
 
-test("invalid input is rejected with its path", async ({ admin }) => {
+test("invalid input is rejected with the name of its field", async ({ admin }) => {
   const invalid = [
     [{ ...search, partition: -1 }, "partition"],
-    [{ ...search, filter: { field: "key", operator: "regex", value: "(a+)+" } }, "filter.operator"],
-    [{ ...search, spans: [[0, "1", 2]] }, "spans[0][1]"],
+    [{ ...search, filter: { field: "key", operator: "regex", value: "(a+)+" } }, "operator"],
+    [{ ...search, spans: [[0, "1", 2]] }, "spans"],
     [[], "request"],
   ] as const;
   for (const [input, path] of invalid) {

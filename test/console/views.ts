@@ -16,6 +16,7 @@ export const VIEWS: Readonly<Record<string, string>> = {
   "brokers": "/brokers",
   "broker": "/brokers/2",
   "broker-configuration": "/brokers/2/configuration",
+  "cluster-configuration": "/brokers/configuration",
   "clients": "/clients",
   "client-metrics": "/clients/metrics",
   "transactions": "/transactions",

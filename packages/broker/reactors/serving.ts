@@ -3,7 +3,7 @@
 
 import type { Socket } from "@odradek/base";
 import { hasAuthorizer, LiveAuthorizer } from "@odradek/metadata/access/live_authorizer";
-import { nodePrincipals } from "@odradek/metadata/access/principals";
+import { clientAuthentication, nodePrincipals } from "@odradek/metadata/access/principals";
 import { checkTlsKeysUsed, type ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { type ClusterImage, scramLogins, shareVersion, tokenLogins } from "@odradek/metadata";
 import {
@@ -326,6 +326,7 @@ export class Serving {
     const { broker, diagnostics } = this.#options.reactor;
     return {
       nodePrincipals: () => nodePrincipals(broker.node),
+      clientAuthentication: (config: ResolvedConfig) => clientAuthentication(broker.node, config),
       aclIndex: () => this.#authorizer?.index(),
       authenticationProblems: (): AuthenticationProblem[] => {
         const threads = diagnostics.nodeCounters?.map((memory) => new ThreadCounters(memory));

@@ -25,6 +25,7 @@ type DescribeConfigsServices = Pick<
   | "nodeId"
   | "loggers"
   | "nodePrincipals"
+  | "clientAuthentication"
   | "authenticationProblems"
   | "rejectingLimits"
 >;
@@ -80,6 +81,7 @@ function describePrincipals(services: DescribeConfigsServices, context: RequestC
     host: clientAddress,
     superUsers: superUsersOf(config),
     nodes: services.nodePrincipals?.() ?? [],
+    authentication: services.clientAuthentication?.(config),
     isOpenWithoutAcls: config.value("allow.everyone.if.no.acl.found"),
     ...(usesGroups(config) && { usesGroups: true, callerGroups: principal.groups }),
   });

@@ -3,7 +3,7 @@
 import type { Clock, NodeId, Random, Uuid } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import type { AclIndex } from "@odradek/metadata/access/acl_index";
-import type { NodePrincipal } from "@odradek/metadata/access/principals";
+import type { ClientAuthentication, NodePrincipal } from "@odradek/metadata/access/principals";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type {
   ClientQuotas,
@@ -67,6 +67,7 @@ export interface Services {
   /** As `SharedByReactors.sessionEndMs`. */
   readonly sessionEndMs?: (() => number) | undefined;
   readonly nodePrincipals?: () => readonly NodePrincipal[];
+  readonly clientAuthentication?: (config: ResolvedConfig) => ClientAuthentication;
   readonly authenticationProblems?: () => readonly AuthenticationProblem[];
   readonly hooks: Hooks;
   /** The index of the ACLs in `image()`; undefined without an authorizer. */

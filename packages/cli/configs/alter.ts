@@ -65,9 +65,10 @@ async function alterResource(
 }
 
 async function alterQuotas(
-  { admin, entities }: ConfigsContext,
+  context: ConfigsContext,
   { additions, deletions }: Alterations,
 ): Promise<void> {
+  const { admin, entities } = context;
   const types = entities.map(({ type }) => type);
   checkRates(types, [...additions.keys()], "added");
   checkRates(types, deletions, "deleted");
@@ -81,7 +82,9 @@ async function alterQuotas(
     if (missing.length > 0) throw new Failure(`Invalid config(s): ${missing.join(",")}`);
   }
   const change = { entity, set, unset: deletions };
-  unwrap((await admin.alterQuotas([change])).get(change));
+  await performAssessed(context, { alterQuota: [change] }, async () =>
+    unwrap((await admin.alterQuotas([change])).get(change)),
+  );
 }
 
 function checkRates(types: readonly EntityType[], keys: readonly string[], what: string): void {

@@ -13,6 +13,7 @@ import {
   jsonResponse,
 } from "@odradek/http";
 import { CLUSTER } from "@odradek/network";
+import { COMMANDS } from "@odradek/operations/commands";
 import type { PrincipalGroups } from "@odradek/protocol/acls";
 import { loadAssets, type WebAssets } from "./assets.ts";
 import { auditEventOf, RecentReads } from "./audit.ts";
@@ -21,8 +22,9 @@ import { checkApiRequest, checkHost, checkOrigin, securityHeaders } from "./guar
 import { name, object, optional, text } from "./input.ts";
 import type { OidcFlow } from "./oidc/flow.ts";
 import type { ConsoleOptions } from "./options.ts";
+import { PrintedCommands } from "./printed_commands.ts";
 import { type BrowserRequest, ReverseProxy } from "./reverse_proxy.ts";
-import { type ApiRoute, commandLine, type NeededAcl } from "./route.ts";
+import { type ApiRoute, commandLine } from "./route.ts";
 import { ROUTES } from "./routes/mod.ts";
 import { RunOnce } from "./run_once.ts";
 import { ConsoleSessions, type SignIn } from "./sessions.ts";
@@ -47,9 +49,10 @@ export type SessionView =
       readonly clusterId: string;
       readonly clusterName: string | null;
       readonly version: string;
-      readonly connectionFlags: readonly string[];
       /** The routes whose requests need an Idempotency-Key to be repeated safely. */
       readonly changeRoutes: readonly string[];
+      /** The commands of empty pages. In `produce`, TOPIC stands for a topic. */
+      readonly commands: Readonly<Record<"produce" | "subscribeToMetrics", string>>;
     };
 
 interface ParsedCall {
@@ -211,12 +214,16 @@ class ConsoleApp implements HttpApp {
 
   #viewOf(session: SignIn | undefined): SessionView {
     const { access, nodeId, clusterId } = this.#context;
-    const { isReadOnly, connectionFlags, clusterName = null } = this.#options;
+    const { isReadOnly, clusterName = null } = this.#options;
     if (session === undefined) {
       const hasSingleSignOn = this.#options.oidc !== undefined;
       return { user: null, mechanisms: access.mechanisms, hasSingleSignOn, clusterName };
     }
-    const cluster = { nodeId, clusterId, clusterName, version: VERSION, connectionFlags };
+    const commands = {
+      produce: `echo hello | ${commandLine(this.#options, COMMANDS.produce("TOPIC"))}`,
+      subscribeToMetrics: commandLine(this.#options, COMMANDS.subscribeToMetrics()),
+    };
+    const cluster = { nodeId, clusterId, clusterName, version: VERSION, commands };
     const { principal, clientAddress } = session.identity;
     const mayInspect = (["Describe", "DescribeConfigs"] as const).every((operation) =>
       access.allows({ principal, clientAddress, api: "console" }, operation, CLUSTER),
@@ -262,21 +269,22 @@ class ConsoleApp implements HttpApp {
     const options = this.#options;
     using borrowed = this.#sessions.borrow(signIn);
     const { session, readings, groupReadings } = borrowed;
-    const { cluster, user } = session;
+    const { cluster } = session;
     const { clientAddress: address, signal } = request;
     const { nodeId, logger, clock } = this.#context;
     const { tasks } = this.#sessions;
     const context = { session, cluster, readings, groupReadings, tasks, options, nodeId, signal };
+    const printed = new PrintedCommands(this.#context.access, options, session.identity);
     let output: unknown;
     let failure: unknown;
     try {
       const max = route.concurrencyMax ?? Infinity;
       output = await this.#limited(route, max, () => route.run(input, context));
-      return output ?? {};
+      return printed.inResponse(output ?? {});
     } catch (error) {
-      const needed = route.needs?.(input) ?? [];
-      const grants = () => needed.map((acl) => this.#grant(user, acl));
+      const grants = () => printed.grants(route.needs?.(input) ?? []);
       failure = await explainedErrorOf(error, grants, readings);
+      if (failure instanceof HttpError) failure.message = printed.inText(failure.message);
       throw failure;
     } finally {
       if (route.change !== undefined) {
@@ -286,12 +294,6 @@ class ConsoleApp implements HttpApp {
       if (event && !this.#recentReads.repeats(event, clock.monotonic()))
         logger.audit?.record(event);
     }
-  }
-
-  #grant(user: string, [operation, resource, resourceName]: NeededAcl): string {
-    const on = [`--${resource}`, ...(resourceName === undefined ? [] : [resourceName])];
-    const words = ["acls", "--add", "--allow-principal", user, "--operation", operation, ...on];
-    return commandLine(this.#options, words);
   }
 }
 

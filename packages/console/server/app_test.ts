@@ -24,6 +24,7 @@ async function rejectedOf(count: number): Promise<number> {
       mechanisms: [],
       identify: () => Promise.resolve({ principal: { type: "User", name: "ANONYMOUS" } }),
       authenticate: () => Promise.resolve({ type: "User", name: "ANONYMOUS" }),
+      denyingAcl: () => undefined,
       hasHostRules: () => false,
     },
     registryFetch: () => undefined,

@@ -3,7 +3,7 @@
 import { HttpError } from "@odradek/http";
 
 export interface InputParser<T> {
-  /** Throws HttpError 400 with the `path` of the invalid value. */
+  /** Throws HttpError 400 that names the field at `path`. */
   parse(value: unknown, path: string): T;
 }
 
@@ -17,11 +17,22 @@ type Parsed<S extends Shape> = {
   readonly [K in Exclude<keyof S, OptionalKeys<S>>]: ParsedBy<S[K]>;
 } & { readonly [K in OptionalKeys<S>]?: ParsedBy<S[K]> };
 
+/** `createAcl.resourceName` is the "resource name", as the form labels it. */
+function fieldName(path: string): string {
+  const last =
+    path
+      .replaceAll(/\[\d+\]/g, "")
+      .split(".")
+      .at(-1) || "request";
+  return last.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+}
+
 function checked<T>(expected: string, isValid: (value: unknown) => boolean): InputParser<T> {
   return {
     parse(value, path) {
       if (isValid(value)) return value as T;
-      throw new HttpError(400, `Invalid ${path || "request"}: expected ${expected}`);
+      const problem = value === "" ? "it must not be empty" : `expected ${expected}`;
+      throw new HttpError(400, `Invalid ${fieldName(path)}: ${problem}`);
     },
   };
 }

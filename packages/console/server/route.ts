@@ -1,9 +1,9 @@
 // The shape of an API route. The page imports the types of all routes, so the compiler checks every
 // call against its handler.
 
-import { shellWord } from "@odradek/base/texts/shell_word";
 import type { Cluster } from "@odradek/client";
 import type { AuditResource } from "@odradek/network/audit/event";
+import { type CommandWords, commandText } from "@odradek/operations/commands";
 import type { InputParser } from "./input.ts";
 import type { ConsoleOptions } from "./options.ts";
 import type { ClusterReadings } from "./readings/cluster_readings.ts";
@@ -65,8 +65,7 @@ export const INSPECT_CLUSTER: readonly NeededAcl[] = [
 /** An `odradek` command line, quoted for a POSIX shell. */
 export function commandLine(
   { connectionFlags }: Pick<ConsoleOptions, "connectionFlags">,
-  words: readonly (string | number)[],
+  words: CommandWords,
 ): string {
-  const all = ["odradek", ...words.map(String), ...connectionFlags];
-  return all.map(shellWord).join(" ");
+  return commandText([...words, ...connectionFlags]);
 }

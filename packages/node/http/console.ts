@@ -12,6 +12,7 @@ import {
   readHttpListener,
 } from "@odradek/metadata/configs/mod";
 import { yieldToOthers } from "../report/inspection/priority.ts";
+import { serviceUrl } from "./service_url.ts";
 
 /** Reactors go first, but the console must stay usable when they saturate the machine. */
 const NICENESS = 4;
@@ -64,7 +65,11 @@ function registryFlagsOf(node: NodeConfig): string[] {
   if (listener === undefined) return [];
   const { address, security, isSecure } = listener;
   const advertised = node.advertised.find(({ name }) => name === security.name);
-  const host = [address.host, advertised?.host ?? ""].find((one) => !isWildcard(one));
-  const server = addressText({ host: host ?? "localhost", port: address.port });
-  return ["--schema-registry", `${isSecure ? "https" : "http"}://${server}`];
+  // Commands often run on another machine.
+  const host = isWildcard(address.host) ? (advertised?.host ?? "") : address.host;
+  const needsFile = isSecure || security.protocol !== "PLAINTEXT";
+  return [
+    ...["--schema-registry", serviceUrl(node, listener, { ...address, host })],
+    ...(needsFile ? ["--registry-config", "registry.properties"] : []),
+  ];
 }

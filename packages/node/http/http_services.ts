@@ -2,11 +2,10 @@
 // and passes them the metadata that they need. It never handles an HTTP request.
 
 import type { MessagePort } from "node:worker_threads";
-import { addressText, Fault, moduleBeside } from "@odradek/base";
+import { Fault, moduleBeside } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import {
   bindAddress,
-  isWildcard,
   type NodeConfig,
   type NodeConfigSources,
 } from "@odradek/metadata/configs/mod";
@@ -19,6 +18,7 @@ import type { Threads } from "../threads.ts";
 import { serviceFamilies } from "./families.ts";
 import { topicRulesReader } from "./produce/topic_rules.ts";
 import { ServicePort } from "./service_port.ts";
+import { serviceUrl } from "./service_url.ts";
 import { type ConfiguredService, REGISTRY } from "./services.ts";
 import { ServiceSupervisor } from "./supervisor.ts";
 import type { MainServices } from "./thread/messages.ts";
@@ -71,9 +71,7 @@ export class HttpServices {
   get urls(): ReadonlyMap<string, string> {
     return new Map(
       this.#bound.map(({ service: { name, listener }, port: { address } }) => {
-        const host = isWildcard(address.host) ? "localhost" : address.host;
-        const scheme = listener.isSecure ? "https" : "http";
-        return [name, `${scheme}://${addressText({ ...address, host })}`];
+        return [name, serviceUrl(this.#options.node, listener, address)];
       }),
     );
   }

@@ -18,6 +18,7 @@ import {
 import { rulesOf } from "../assessment/acl_lockouts.ts";
 import { GROUPS_IGNORED, isOfGroup, RESOURCE_OPERATIONS } from "../assessment/ineffective_acls.ts";
 import { type ClusterPrincipals, readPrincipals } from "../assessment/reads.ts";
+import { ABSENCE_TEXTS, readUserAbsence } from "./users.ts";
 
 export interface AccessQuery extends Pick<Acl, "resourceType" | "resourceName" | "operation"> {
   /** `User:name`, or `Group:name` for a member who has no ACLs of their own. */
@@ -78,7 +79,16 @@ export async function explainAccess(
       resourceName,
       patternType: "match",
     });
-    return explanationOf(query, acls, await readPrincipals(cluster));
+    const principals = await readPrincipals(cluster);
+    const explanation = explanationOf(query, acls, principals);
+    if (!explanation.isAllowed) return explanation;
+    const absence = (await readUserAbsence(cluster, principals))(query.principal);
+    if (absence === undefined) return explanation;
+    const text = `${query.principal} ${ABSENCE_TEXTS[absence]}`;
+    if (absence === "unverified")
+      return { ...explanation, caveats: [...explanation.caveats, text] };
+    const reason = `${text}. With credentials, it would be allowed`;
+    return { ...explanation, ...verdictFor(query, false), reason };
   } catch (error) {
     if (!(error instanceof BrokerRefused && error.error === "SECURITY_DISABLED")) throw error;
     const reason = "The cluster has no authorizer, so every client has all permissions";
@@ -92,8 +102,14 @@ function explanationOf(
   principals: ClusterPrincipals,
 ): AccessExplanation {
   const ignoresGroups = principals.isReported && !principals.usesGroups;
-  const question = questionOf(query, ignoresGroups);
-  const decision = decide(rulesOf(covering, principals), question);
+  const rules = rulesOf(covering, principals);
+  const asked = questionOf(query, ignoresGroups);
+  const lookup = { ...asked, operation: "Describe" } as const;
+  const isHidden =
+    needsDescribe(asked) && decide(rules, asked).isAllowed && !decide(rules, lookup).isAllowed;
+  const question = isHidden ? lookup : asked;
+  const decision = decide(rules, question);
+  const lead = isHidden ? `A client needs Describe to find the ${query.resourceType}. ` : "";
   const onlyAcls = { ...principals, superUsers: [] };
   const matches = (acl: Acl) => typeof decide(rulesOf([acl], onlyAcls), question).rule !== "string";
   const effectOf = (acl: Acl): ExplainedAcl["effect"] => {
@@ -120,11 +136,20 @@ function explanationOf(
   }
   return {
     ...verdictFor(query, decision.isAllowed),
-    reason: reasonOf(decision, question, acls.length),
+    reason: lead + reasonOf(decision, question, acls.length),
     acls: acls.slice(0, LISTED_MAX),
     omitted: Math.max(0, acls.length - LISTED_MAX),
     caveats,
   };
+}
+
+/** Clients first look up a topic's leaders, or the coordinator of a group or a transactional id. */
+export function needsDescribe({
+  operation,
+  resource,
+}: Pick<AccessQuestion, "operation" | "resource">): boolean {
+  const isLookedUp = ["Topic", "Group", "TransactionalId"].includes(resource.type);
+  return isLookedUp && ["Read", "Write", "Delete", "Alter"].includes(operation);
 }
 
 function questionOf(query: AccessQuery, ignoresGroups: boolean): AccessQuestion {

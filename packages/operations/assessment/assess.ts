@@ -1,8 +1,11 @@
 // Assesses a change before it is made, for the commands, `apply` and the console. It changes
 // nothing, and reads only what the kinds of requests in the change require.
 
-import type { Cluster } from "@odradek/client";
+import type { Acl, Cluster } from "@odradek/client";
 import { isStateTopic, stateTopicProblem } from "@odradek/metadata/guards/state_topics";
+import { aclCodes } from "@odradek/client/admin/security/acls";
+import { topicsOf } from "../texts.ts";
+import { assessAclChange } from "./access_changes.ts";
 import { aclLockouts, isClusterAcl } from "./acl_lockouts.ts";
 import type { ChangeAssessment, ChangeFindings, ProposedChange } from "./change.ts";
 import { assessCredentials } from "./credentials.ts";
@@ -10,6 +13,15 @@ import { readBrokerResets, readTransitions } from "./effective_configs.ts";
 import { assessDeletions, assessExpiry } from "./expiry.ts";
 import { assessFirstAcls } from "./first_acls.ts";
 import { ignoredGroupAcls, ineffectiveAcls, isOfGroup } from "./ineffective_acls.ts";
+import { idleConfigs } from "./mistakes/idle_configs.ts";
+import {
+  checkQuota,
+  connectionLockouts,
+  securityChanges,
+  tinyQuotas,
+  wideDenials,
+} from "./mistakes/limits.ts";
+import { checkNewNames, unknownNames } from "./mistakes/names.ts";
 import { permissionObstacles, type RequiredPermission } from "./permissions.ts";
 import { assessProtection } from "./protected_topics.ts";
 import { hasGuards, readPrincipals, unlessRejected } from "./reads.ts";
@@ -21,18 +33,28 @@ import { assessUntiering } from "./remote_records.ts";
 export interface AssessOptions {
   /** Adds what matters only to a user who has yet to decide, such as a deleted topic's size. */
   readonly isPreview: boolean;
+  /** Adds the doubts about a single change that a person has typed. A manifest would raise many. */
+  readonly isInteractive?: boolean;
 }
 
 export async function assessChange(
   cluster: Cluster,
   change: ProposedChange,
-  { isPreview }: AssessOptions,
+  { isPreview, isInteractive = false }: AssessOptions,
 ): Promise<ChangeAssessment> {
   const { alterConfig = [], deleteTopic = [], deleteRecords = [], writeRecord = [] } = change;
   const findings: ChangeFindings = { consequences: [], inherited: [], unknown: [] };
   const { clusterId } = await cluster.admin.describeCluster();
   const missingPermissions = await permissionObstacles(cluster, requiredPermissions(change));
+  await checkInput(cluster, change);
   await assessAccess(cluster, change, findings);
+  findings.consequences.push(
+    ...wideDenials(change.createAcl ?? []),
+    ...tinyQuotas(change.alterQuota ?? []),
+    ...connectionLockouts(alterConfig),
+  );
+  if (isInteractive && missingPermissions.length === 0)
+    await assessTyped(cluster, change, findings);
   // Controllers serve neither topic metadata nor offsets.
   if (!cluster.settings.ofControllers) {
     const transitions = await readTransitions(cluster, alterConfig, findings);
@@ -66,6 +88,12 @@ export async function assessChange(
   return { clusterId, missingPermissions, ...findings };
 }
 
+/** Throws Fault "configuration" for what no override or confirmation allows. */
+export async function checkInput(cluster: Cluster, change: ProposedChange): Promise<void> {
+  for (const quota of change.alterQuota ?? []) checkQuota(quota);
+  await checkNewNames(cluster, change);
+}
+
 /**
  * The assessment as the checks of a plan. An obstacle is something that the brokers reject. `risks`
  * omit the counts that change on a busy cluster, so those of two previews can be compared.
@@ -74,9 +102,9 @@ export async function previewChange(
   cluster: Cluster,
   change: ProposedChange,
 ): Promise<Record<"warnings" | "obstacles" | "risks", string[]>> {
-  const assessment = await assessChange(cluster, change, { isPreview: true });
+  const assessment = await assessChange(cluster, change, { isPreview: true, isInteractive: true });
   const { consequences, unknown, missingPermissions } = assessment;
-  const compacted = await compactionObstacles(cluster, topicsOf(change.deleteRecords));
+  const compacted = await compactionObstacles(cluster, topicsOf(change.deleteRecords ?? []));
   return {
     warnings: [...consequences, ...unknown].map(({ message }) => message),
     risks: [
@@ -87,18 +115,16 @@ export async function previewChange(
   };
 }
 
-function topicsOf(items: readonly { readonly topic: string }[] = []): string[] {
-  return [...new Set(items.map(({ topic }) => topic))];
-}
-
 function requiredPermissions(change: ProposedChange): RequiredPermission[] {
   const { addPartitions = [], deleteTopic = [], alterConfig = [], alterQuota = [] } = change;
   const { setCredential, deleteCredential, createAcl, deleteAcl } = change;
   const required: RequiredPermission[] = [];
   for (const { name } of addPartitions) required.push({ operation: "Alter", topic: name });
   for (const topic of deleteTopic) required.push({ operation: "Delete", topic });
-  for (const topic of topicsOf(change.deleteRecords)) required.push({ operation: "Delete", topic });
-  for (const topic of topicsOf(change.writeRecord)) required.push({ operation: "Write", topic });
+  for (const topic of topicsOf(change.deleteRecords ?? []))
+    required.push({ operation: "Delete", topic });
+  for (const topic of topicsOf(change.writeRecord ?? []))
+    required.push({ operation: "Write", topic });
   for (const { type, name } of alterConfig) {
     if (type === "group") continue;
     required.push({ operation: "AlterConfigs", topic: type === "topic" ? name : undefined });
@@ -134,9 +160,31 @@ async function assessAccess(
   if (current !== undefined) consequences.push(...aclLockouts(current, change, principals));
 }
 
+async function assessTyped(
+  cluster: Cluster,
+  change: ProposedChange,
+  { consequences }: ChangeFindings,
+): Promise<void> {
+  const { alterConfig = [], alterQuota = [], createAcl = [], deleteAcl = [] } = change;
+  consequences.push(...securityChanges(alterConfig), ...idleConfigs(alterConfig));
+  if (createAcl.length + alterQuota.length > 0) {
+    consequences.push(...(await unknownNames(cluster, change, await readPrincipals(cluster))));
+  }
+  const contentOf = (acl: Acl) => {
+    const { resourcePatternType: patternType, ...codes } = aclCodes(acl);
+    return { ...codes, patternType };
+  };
+  const added = createAcl.filter(({ permission }) => permission === "deny").map(contentOf);
+  const changes = assessAclChange(cluster, { added, removed: deleteAcl.map(contentOf) });
+  // Taking access away is the purpose of these changes, so they only say who is affected.
+  for (const one of (await unlessRejected(changes)) ?? []) {
+    if (one.needsOverride) consequences.push({ ...one, needsOverride: false });
+  }
+}
+
 async function stateTopicProblems(
   cluster: Cluster,
-  { deleteTopic = [], addPartitions = [], deleteRecords }: ProposedChange,
+  { deleteTopic = [], addPartitions = [], deleteRecords = [] }: ProposedChange,
   transitions: readonly TopicTransition[],
 ): Promise<string[]> {
   const problems = deleteTopic.map((name) => stateTopicProblem(name, { kind: "delete" }));

@@ -5,6 +5,7 @@ import type {
   ConfigChange,
   NewPartitions,
   NewTopic,
+  QuotaChange,
   RecordsToDelete,
   ScramMechanism,
 } from "@odradek/client";
@@ -29,7 +30,7 @@ export interface ProposedChange {
   readonly deleteRecords?: readonly RecordsToDelete[];
   readonly writeRecord?: readonly ManualWrite[];
   readonly alterConfig?: readonly ConfigChange[];
-  readonly alterQuota?: readonly unknown[];
+  readonly alterQuota?: readonly QuotaChange[];
   readonly setCredential?: readonly (UserCredential & { readonly password: string })[];
   readonly deleteCredential?: readonly UserCredential[];
   readonly createAcl?: readonly Required<Acl>[];
@@ -37,7 +38,12 @@ export interface ProposedChange {
 }
 
 export interface Consequence {
-  readonly kind: "lockout" | "data-loss" | "ineffective-acl" | "blocks-rollback";
+  readonly kind:
+    | "lockout"
+    | "data-loss"
+    | "ineffective-acl"
+    | "ineffective-config"
+    | "blocks-rollback";
   /** Whether it is probably an accident. Commands then reject it unless a flag allows it. */
   readonly needsOverride: boolean;
   /** One or more sentences, without the final period. */

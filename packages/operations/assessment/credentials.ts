@@ -23,6 +23,9 @@ export async function assessCredentials(
   const report = (needsOverride: boolean, message: string): void => {
     findings.consequences.push({ kind: "lockout", needsOverride, message });
   };
+  for (const message of unusableCredentials(setCredential, current, principals)) {
+    report(false, message);
+  }
   const rewritten = new Set(setCredential.map(({ user }) => user));
   const others: string[] = [];
   for (const [user, some] of Map.groupBy(deleteCredential.filter(exists), (one) => one.user)) {
@@ -41,6 +44,21 @@ export async function assessCredentials(
     "The cluster does not report its super users and its inter-broker user. Check that the " +
     `nodes' configuration does not name ${counted("deleted user", names)}`;
   findings.unknown.push({ subject: "configs", cause: "response", names, message });
+}
+
+/** Users are usually created before SCRAM is enabled, so a cluster without it has no warning. */
+function unusableCredentials(
+  credentials: readonly UserCredential[],
+  current: ReadonlyMap<string, readonly string[]>,
+  { authentication }: ClusterPrincipals,
+): string[] {
+  const enabled = authentication?.mechanisms.filter((name) => name.startsWith("SCRAM-")) ?? [];
+  if (enabled.length === 0) return [];
+  return [...Map.groupBy(credentials, ({ user }) => user)].flatMap(([user, some]) => {
+    const all = [...some.map(({ mechanism }) => mechanism), ...(current.get(user) ?? [])];
+    if (all.some((name) => enabled.includes(name))) return [];
+    return `${user} cannot authenticate with ${all[0]}: the brokers enable only ${enabled.join()}`;
+  });
 }
 
 /** Whether deleting the credential closes the connections of the caller or of the nodes. */

@@ -6,6 +6,13 @@ import { ACL_OPERATIONS, type AccessOperation } from "@odradek/protocol/acls";
 import { errors } from "@odradek/protocol/errors";
 import { DescribeCluster } from "@odradek/protocol/messages/describe_cluster";
 import { Metadata } from "@odradek/protocol/messages/metadata";
+import {
+  type CommandAcl,
+  COMMANDS,
+  type CommandResource,
+  commandText,
+  quoted,
+} from "../commands.ts";
 import { counted } from "../texts.ts";
 
 export interface RequiredPermission {
@@ -14,6 +21,8 @@ export interface RequiredPermission {
   readonly topic?: string | undefined;
 }
 
+/** Brokers report a principal only to users with Alter on the cluster. */
+const ANY_USER = "User:NAME";
 const TOPICS_PER_REQUEST = 1000;
 /** The first version of Metadata with authorized operations. */
 const OPERATIONS_SINCE = 8;
@@ -50,14 +59,30 @@ export async function permissionObstacles(
   const missing = await missingPermissions(cluster, required);
   return [...Map.groupBy(missing, ({ operation }) => operation)].flatMap(([operation, some]) => {
     const topics = [...new Set(some.flatMap(({ topic }) => topic ?? []))];
-    const text = (resource: string, flag: string): string =>
-      `You lack the ${operation} permission on ${resource}. An administrator can grant it with ` +
-      `\`odradek acls add --allow-principal User:NAME --operation ${operation} ${flag}\``;
+    const text = (name: string, resource: CommandResource): string =>
+      `You lack the ${operation} permission on ${name}. An administrator can grant it with ` +
+      quoted(COMMANDS.allow({ principal: ANY_USER, operation, resource }));
+    const isOnCluster = some.some(({ topic }) => topic === undefined);
     return [
-      ...(some.some(({ topic }) => topic === undefined) ? [text("the cluster", "--cluster")] : []),
-      ...(topics.length > 0 ? [text(counted("topic", topics), `--topic ${topics[0]}`)] : []),
+      ...(isOnCluster ? [text("the cluster", { type: "cluster" })] : []),
+      ...(topics.length > 0
+        ? [text(counted("topic", topics), { type: "topic", name: topics[0] })]
+        : []),
     ];
   });
+}
+
+/** The permission that a command of `permissionObstacles` grants; undefined for any other. */
+export function grantedBy(command: string): Omit<CommandAcl, "principal"> | undefined {
+  const [, operation = "", name] =
+    / --operation (\w+) --(?:cluster|topic ([\w.-]+))$/.exec(command) ?? [];
+  const needed = {
+    operation,
+    resource: { type: name === undefined ? "cluster" : "topic", name },
+  } as const;
+  return command === commandText(COMMANDS.allow({ principal: ANY_USER, ...needed }))
+    ? needed
+    : undefined;
 }
 
 function clusterOperations(cluster: Cluster): Promise<number | undefined> {

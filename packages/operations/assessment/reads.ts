@@ -2,7 +2,11 @@
 
 import { BrokerRefused, type Cluster } from "@odradek/client";
 import { CONFIG_RESOURCE } from "@odradek/metadata";
-import { type BrokerPrincipals, PRINCIPALS_KEY } from "@odradek/metadata/access/principals";
+import {
+  type BrokerPrincipals,
+  type ClientAuthentication,
+  PRINCIPALS_KEY,
+} from "@odradek/metadata/access/principals";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 import { ifResponding } from "../snapshot/responding.ts";
 
@@ -45,7 +49,19 @@ export async function readPrincipals(cluster: Cluster): Promise<ClusterPrincipal
   const superUsers = all.flatMap((one) => one?.superUsers ?? []);
   const nodes = all.flatMap((one) => one?.nodes ?? []);
   const usesGroups = all.every((one) => !one || one.usesGroups);
-  return { ...first, superUsers, nodes, usesGroups, mechanism, isReported: true };
+  const authentication = combined(all.flatMap((one) => (one ? [one.authentication] : [])));
+  return { ...first, superUsers, nodes, usesGroups, authentication, mechanism, isReported: true };
+}
+
+function combined(
+  all: readonly (ClientAuthentication | undefined)[],
+): ClientAuthentication | undefined {
+  if (!all.every((one) => one !== undefined)) return undefined;
+  return {
+    mechanisms: [...new Set(all.flatMap((one) => one.mechanisms))],
+    plainUsers: [...new Set(all.flatMap((one) => one.plainUsers))],
+    hasUnlistedUsers: all.some((one) => one.hasUnlistedUsers),
+  };
 }
 
 /** Whether the cluster protects its internal topics. Kafka does not, and reports no principals. */

@@ -2,6 +2,7 @@
 
 import { keyOf } from "@odradek/base";
 import { type Cluster, OFFSET_TIMES, type RecordsToDelete, unwrap } from "@odradek/client";
+import { COMMANDS, quoted } from "../commands.ts";
 import { groupsAt } from "../groups/committed.ts";
 import { unlistedGroups } from "../groups/listing.ts";
 import { offsetsAt } from "../records/browse.ts";
@@ -77,7 +78,8 @@ export async function assessRecordDeletions(
     const starts = await read(OFFSET_TIMES.earliest);
     const ends = starts && (await read(OFFSET_TIMES.latest));
     if (starts === undefined || ends === undefined) {
-      const message = `The offsets of topic ${topic} could not be read. Run odradek doctor`;
+      const remedy = `Run ${quoted(COMMANDS.doctor())}`;
+      const message = `The offsets of topic ${topic} could not be read. ${remedy}`;
       findings.unknown.push({ subject: "topics", cause: "response", names: [topic], message });
       continue;
     }

@@ -1,5 +1,6 @@
 // Judges the age of the last backup for the console and the command line.
 
+import { COMMANDS, quoted } from "../commands.ts";
 import { durationText } from "../texts.ts";
 import type { BackupStatus } from "./backups.ts";
 
@@ -48,7 +49,10 @@ function stateOf(status: BackupStatus, nowMs: number): BackupHealth {
   const summary = `Last backup ${durationText(ageMs)} ago`;
   if (status.needsFullPoint) {
     const damage = last.isDamaged ? "is damaged" : "may be damaged";
-    return { state: "damaged", summary: `The last backup ${damage}: run odradek backup create` };
+    return {
+      state: "damaged",
+      summary: `The last backup ${damage}: run ${quoted(COMMANDS.createBackup())}`,
+    };
   }
   if (intervalMs > 0 && -ageMs > AGE_INTERVALS_MAX * intervalMs) {
     const date = `${durationText(-ageMs)} in the future`;

@@ -3,6 +3,7 @@
 import type { Cluster, ListedGroup } from "@odradek/client";
 import { throwIfRefused } from "@odradek/client/refused";
 import { ListGroups } from "@odradek/protocol/messages/list_groups";
+import { COMMANDS, quoted } from "../commands.ts";
 import { RESPONSE_TIMEOUT_MS } from "../snapshot/reachability.ts";
 import { ifResponding } from "../snapshot/responding.ts";
 import type { Unknown } from "../snapshot/unknown.ts";
@@ -34,6 +35,7 @@ export async function listGroupsAt(cluster: Cluster, node: number): Promise<List
 
 /** `ids` are the coordinators that did not list their groups. */
 export function unlistedGroups(ids: readonly number[]): Unknown[] {
-  const message = `The groups of ${nodeNames(ids)} could not be listed. Run odradek doctor`;
+  const remedy = `Run ${quoted(COMMANDS.doctor())}`;
+  const message = `The groups of ${nodeNames(ids)} could not be listed. ${remedy}`;
   return ids.length === 0 ? [] : [{ subject: "groups", cause: "response", names: [], message }];
 }

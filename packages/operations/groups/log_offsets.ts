@@ -17,6 +17,7 @@ import {
   askOffsets,
   type OffsetOptions,
 } from "@odradek/client/consumer/offsets";
+import { COMMANDS, quoted } from "../commands.ts";
 import { ifResponding } from "../snapshot/responding.ts";
 import { counted, placeName } from "../texts.ts";
 import type { LogRange } from "./lag.ts";
@@ -52,7 +53,7 @@ export function isOffline(outcome: unknown): boolean {
 
 export function offlineError(partitions: readonly TopicPartition[]): BrokerRefused {
   const problem = `No leader for ${counted("partition", partitions.map(placeName))}`;
-  return new BrokerRefused("LEADER_NOT_AVAILABLE", `${problem}: see odradek health --cluster`);
+  return new BrokerRefused("LEADER_NOT_AVAILABLE", `${problem}: see ${quoted(COMMANDS.health())}`);
 }
 
 /** By `keyOf`, without the partitions that are offline or rejected. */

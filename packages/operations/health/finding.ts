@@ -20,6 +20,8 @@ export interface Finding {
   readonly nodes: readonly number[];
   /** When it began, on the wall clock; null if that is unknown. */
   readonly sinceMs: number | null;
+  /** The affected topics, if the subject is not one of them. Internal ones come last. */
+  readonly topics?: readonly string[];
   /** The files of a report that have the details. */
   readonly files: readonly string[];
 }

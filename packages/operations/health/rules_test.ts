@@ -360,7 +360,7 @@ const CASES: readonly RuleCase[] = [
         },
       ],
     },
-    /^partition t-0: hanging transaction: .* offset 4 since .* --partition 0 --start-offset 4$/,
+    /^partition t-0: hanging transaction: .* offset 4 since .* --partition 0 --start-offset 4`$/,
   ],
   [
     "overdue-transaction",
@@ -388,7 +388,7 @@ const CASES: readonly RuleCase[] = [
   [
     "failed-authentication",
     { logged: [{ ...refused("al;ice", 9e4), count: 5 }], scramUsers: new Map() },
-    /^user "al;ice": .* the user does not exist: odradek configs alter --user 'al;ice' 'SCRAM/,
+    /^user "al;ice": .* the user does not exist: `odradek configs alter --user 'al;ice' 'SCRAM/,
   ],
   [
     "failed-authentication",
@@ -396,7 +396,7 @@ const CASES: readonly RuleCase[] = [
       logged: [{ ...refused("alice", 9e4), count: 5 }],
       scramUsers: new Map([["alice", ["SCRAM-SHA-256"]]]),
     },
-    /^user "alice": .* credentials for SCRAM-SHA-256 only, not for SCRAM-SHA-512: odradek/,
+    /^user "alice": .* credentials for SCRAM-SHA-256 only, not for SCRAM-SHA-512: `odradek/,
   ],
   [
     "failed-authentication",
@@ -573,7 +573,7 @@ const CASES: readonly RuleCase[] = [
   [
     "denied-client",
     { logged: [denied("READ", 4), denied("WRITE", 3), denied("WRITE", 2)] },
-    /^User:eve: about 3 requests.* 2 permissions.*on Topic t\) .*:eve --operation WRITE --topic t$/,
+    /^User:eve: about 3 requests.* 2 permissions.*Topic t\) .*:eve --operation WRITE --topic t`$/,
   ],
   [
     "kubernetes-resource",
@@ -667,7 +667,7 @@ test("offline-partition gives the command for an only replica whose broker runs"
   const [finding, ...others] = ruleOf("offline-partition")?.({ ...HEALTHY, partitions }) ?? [];
   assert.match(
     finding?.remedy ?? "",
-    /on node 1: .* --election-type unclean --topic t --partition 0$/,
+    /on node 1: .* --election-type unclean --topic t --partition 0`$/,
   );
   assert.equal(others, []);
 });

@@ -5,6 +5,7 @@ import { keyOf, reason, type TopicPartition } from "@odradek/base";
 import { withTimeout } from "@odradek/base/async/deadline";
 import { BrokerRefused, type Cluster, type TopicView, unwrap } from "@odradek/client";
 import { queueNames, rungDelayMs } from "@odradek/protocol/queues/names";
+import { COMMANDS, quoted } from "../commands.ts";
 import { resentGroup } from "../dead_letters/resending.ts";
 import { ResentOffsets } from "../dead_letters/resent_offsets.ts";
 import { fetchRecordTimes } from "../groups/fetch_times.ts";
@@ -109,7 +110,7 @@ export async function readQueue(
 
 function throwTimeout(): never {
   const what = `A coordinator or leader was unavailable for ${READ_TIMEOUT_MS / 1000} s`;
-  throw new BrokerRefused("REQUEST_TIMED_OUT", `${what}: see odradek health --cluster`);
+  throw new BrokerRefused("REQUEST_TIMED_OUT", `${what}: see ${quoted(COMMANDS.health())}`);
 }
 
 /** Without DescribeConfigs, the defaults of a queue are assumed. */
@@ -233,7 +234,7 @@ async function withRanges<P extends TopicPartition>(
   const missing = partitions.filter((one) => !ranges.has(keyOf(one))).map(placeName);
   if (missing.length > 0) {
     const what = `No leader returned the offsets of ${counted("partition", missing)}`;
-    throw new Error(`${what}: see odradek health --cluster`);
+    throw new Error(`${what}: see ${quoted(COMMANDS.health())}`);
   }
   return partitions.map((one) => ({ ...one, range: ranges.get(keyOf(one)) as LogRange }));
 }

@@ -1,5 +1,7 @@
 // The parts of a cluster's state that could not be read. They never count as healthy or as absent.
 
+import { COMMANDS, quoted } from "../commands.ts";
+
 export interface Unknown {
   readonly subject: "topics" | "configs" | "brokers" | "quorum" | "groups";
   /** What was lacking. */
@@ -30,7 +32,7 @@ export const ISOLATED_BROKER: Unknown = {
   names: [],
   message:
     "A broker reaches no active controller, so its leaders and ISRs may be out of date. Find it " +
-    "with odradek doctor",
+    `with ${quoted(COMMANDS.doctor())}`,
 };
 
 /** Explains a request that waits or has timed out. */
@@ -48,7 +50,7 @@ export const QUORUM_DENIED: Unknown = {
 export function unresponsiveBroker(id: number): Unknown {
   const message =
     `Broker ${id} does not respond and is not fenced, so the state of its replicas is unknown. ` +
-    "Check it with odradek doctor";
+    `Check it with ${quoted(COMMANDS.doctor())}`;
   return { subject: "brokers", cause: "response", names: [`${id}`], message };
 }
 

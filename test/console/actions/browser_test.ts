@@ -264,7 +264,7 @@ test("a preset grants a consumer's ACLs, and the topic lists those that apply", 
     );
     assert.is(await user.page.locator("tbody tr").count(), 2);
   });
-  await user.isAudited("acls --add --allow-principal User:guest");
+  await user.isAudited("acls add --allow-principal User:guest");
 });
 
 test("a schema is registered, and an incompatible version needs another level", async () => {
@@ -285,10 +285,8 @@ test("a schema is registered, and an incompatible version needs another level", 
   await user.open("New version", { Schema: breaking });
   await user.execute();
   await user.sees("2 versions");
-  await user.isAudited(
-    "schemas compatibility --subject refunds-value --set FORWARD --schema-registry",
-  );
-  await user.isAudited("schemas register --subject refunds-value");
+  await user.isAudited("schemas compatibility refunds-value --set FORWARD --schema-registry");
+  await user.isAudited("schemas register refunds-value");
 });
 
 test("an edited record keeps its schema version", async () => {
@@ -319,7 +317,7 @@ test("pushed client metrics are listed and searched, and their names stay text",
   const { page, node } = user;
   const markup = '<b id="injected">';
   await user.visit("/clients/metrics");
-  await user.sees("odradek client-metrics --alter --name all");
+  await user.sees("odradek client-metrics alter all");
   const subscription = ["--alter", "--name", "all", "--metrics", "*"];
   await textOf("client-metrics", ...subscription, "--bootstrap-server", node.address);
   const metrics = [

@@ -8,7 +8,7 @@ import { startSecuredNode } from "./secured_node.ts";
 
 export type ConsoleUser = Awaited<ReturnType<typeof startConsoleUser>>;
 
-class PageActions {
+export class PageActions {
   readonly page: Page;
 
   constructor(page: Page) {

@@ -1,19 +1,23 @@
 // Lists and changes ACLs, SCRAM users and quotas.
 
-import {
-  type AclFilter,
-  BrokerRefused,
-  type QuotaEntity,
-  type QuotaFilter,
-  unwrap,
-} from "@odradek/client";
+import { type AclFilter, BrokerRefused, type QuotaFilter, unwrap } from "@odradek/client";
 import { HttpError } from "@odradek/http";
 import { randomSalt, SCRAM_ITERATIONS, saltedPassword } from "@odradek/network/security/sasl/scram";
 import { explainAccess, problemOfQuery } from "@odradek/operations/acls/explain";
-import { flag, list, name, nullable, object, optional, positive, text } from "../input.ts";
+import { quotaEntityText } from "@odradek/operations/assessment/mistakes/limits";
+import { readPrincipals } from "@odradek/operations/assessment/reads";
+import { flag, list, name, object, optional } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
 import { route } from "../route.ts";
-import { ACL_INPUT, CONFIRMATION, checkChange, PASSWORD_INPUT, USER_INPUT } from "./assessment.ts";
+import {
+  ACL_INPUT,
+  CONFIRMATION,
+  checkChange,
+  PASSWORD_INPUT,
+  QUOTA_INPUT,
+  quotaChangeOf,
+  USER_INPUT,
+} from "./assessment.ts";
 
 const ACL = object({ ...ACL_INPUT, ...CONFIRMATION });
 
@@ -31,6 +35,9 @@ const listAcls = route({
     });
     const page = pageOf(acls ?? [], paging, (one) => [
       `${one.principal} ${one.resourceType} ${one.resourceName} ${one.operation}`,
+      `${one.permission} ${one.operation}`,
+      one.patternType,
+      one.host,
     ]);
     return { ...page, hasAuthorizer: acls !== undefined };
   },
@@ -79,8 +86,11 @@ const deleteAcl = route({
 const listUsers = route({
   input: object(PAGING),
   needs: () => [["Describe", "cluster"]],
-  run: async (paging, { cluster }) =>
-    pageOf(await cluster.admin.describeScramUsers(), paging, ({ user }) => [user]),
+  async run(paging, { cluster }) {
+    const page = pageOf(await cluster.admin.describeScramUsers(), paging, ({ user }) => [user]);
+    const { authentication } = await readPrincipals(cluster);
+    return { ...page, enabledMechanisms: authentication?.mechanisms ?? null };
+  },
 });
 
 const setPassword = route({
@@ -116,20 +126,12 @@ const deleteUser = route({
   },
 });
 
-/** Null stands for the default of that entity type. */
-const ENTITY_NAME = optional(nullable(name));
 const ENTITY_FILTERS: readonly QuotaFilter[] = [
   { "user": undefined },
   { "client-id": undefined },
   { "user": undefined, "client-id": undefined },
   { "ip": undefined },
 ];
-
-function entityText(entity: QuotaFilter): string {
-  return Object.entries(entity)
-    .flatMap(([type, value]) => (value === undefined ? [] : `${type} ${value ?? "(default)"}`))
-    .join(", ");
-}
 
 const listQuotas = route({
   input: object(PAGING),
@@ -138,27 +140,32 @@ const listQuotas = route({
     const quotas = await Promise.all(
       ENTITY_FILTERS.map((one) => cluster.admin.describeQuotas(one)),
     );
-    const rows = quotas
-      .flat()
-      .flatMap(({ entity, values }) =>
-        Array.from(values, ([key, value]) => ({ entity, label: entityText(entity), key, value })),
-      );
+    const rows = quotas.flat().flatMap(({ entity, values }) =>
+      Array.from(values, ([key, value]) => ({
+        entity,
+        label: quotaEntityText(entity),
+        key,
+        value,
+      })),
+    );
     return pageOf(rows, paging, ({ label, key }) => [`${label} ${key}`]);
   },
 });
 
 const setQuota = route({
-  input: object({
-    entity: object({ "user": ENTITY_NAME, "client-id": ENTITY_NAME, "ip": ENTITY_NAME }),
-    key: text(100, 1),
-    value: nullable(positive),
-  }),
+  input: object({ ...QUOTA_INPUT, ...CONFIRMATION, isNew: optional(flag) }),
   needs: () => [["AlterConfigs", "cluster"]],
-  change: ({ entity, key, value }) => `set quota ${key} of ${entityText(entity)} to ${value}`,
-  async run({ key, value, ...input }, { cluster }) {
-    const given = Object.entries(input.entity).filter(([, one]) => one !== undefined);
-    const entity: QuotaEntity = Object.fromEntries(given);
-    const change = { entity, ...(value === null ? { unset: [key] } : { set: { [key]: value } }) };
+  change: (quota) =>
+    `set quota ${quota.key} of ${quotaEntityText(quotaChangeOf(quota).entity)} to ${quota.value}`,
+  async run({ isConfirmed, isNew, ...quota }, { cluster }) {
+    await checkChange(cluster, { setQuota: quota }, isConfirmed);
+    const change = quotaChangeOf(quota);
+    const [existing] = isNew ? await cluster.admin.describeQuotas(change.entity) : [];
+    const current = existing?.values.get(quota.key);
+    if (current !== undefined) {
+      const what = `${quota.key} of ${quotaEntityText(change.entity)} is already ${current}`;
+      throw new HttpError(409, `The quota ${what}; use Edit to change it`);
+    }
     unwrap((await cluster.admin.alterQuotas([change])).get(change));
   },
 });

@@ -35,7 +35,7 @@ const planPreset = route({
     const commands = Array.from(byResource.values(), (some) => {
       const { resourceType, resourceName = "", patternType } = some[0] ?? {};
       return commandLine(context.options, [
-        ...["acls", "--add", "--allow-principal", principal, `--${resourceType}`, resourceName],
+        ...["acls", "add", "--allow-principal", principal, `--${resourceType}`, resourceName],
         ...(patternType === "prefixed" ? ["--resource-pattern-type", patternType] : []),
         ...some.flatMap(({ operation }) => ["--operation", operation]),
       ]);

@@ -1,16 +1,17 @@
 // Assesses the change of a dialog. The routes that make the change assess it again, so that a
 // request that skips the dialog meets the same checks.
 
-import type { Cluster } from "@odradek/client";
+import type { Acl, Cluster, QuotaChange } from "@odradek/client";
 import { ACL_OPERATION_NAMES } from "@odradek/client/admin/security/acls";
 import { HttpError } from "@odradek/http";
-import { assessChange } from "@odradek/operations/assessment/assess";
+import { assessChange, checkInput } from "@odradek/operations/assessment/assess";
 import { checkBrokerName } from "@odradek/operations/assessment/broker_name";
 import type {
   ChangeAssessment,
   Consequence,
   ProposedChange,
 } from "@odradek/operations/assessment/change";
+import { readPrincipals } from "@odradek/operations/assessment/reads";
 import { readTopicIds } from "@odradek/operations/assumptions";
 import type { Unknown } from "@odradek/operations/snapshot/unknown";
 import {
@@ -22,6 +23,7 @@ import {
   oneOf,
   optional,
   type ParsedBy,
+  positive,
   text,
 } from "../input.ts";
 import { route } from "../route.ts";
@@ -48,12 +50,21 @@ export const USER_INPUT = {
   mechanisms: list(oneOf(["SCRAM-SHA-256", "SCRAM-SHA-512"]), 2),
 };
 export const PASSWORD_INPUT = { ...USER_INPUT, password: text(1000, 1) };
+/** The broker with an empty name stands for all brokers. */
+export const CONFIG_RESOURCE = { type: oneOf(["topic", "broker"]), name: text(10_000) };
 /** A null value resets the key. */
 export const CONFIG_INPUT = {
-  type: oneOf(["topic", "broker"]),
-  name,
+  ...CONFIG_RESOURCE,
   key: text(1000, 1),
   value: nullable(text(10_000)),
+};
+/** Null stands for the default of that entity type. */
+const ENTITY_NAME = optional(nullable(name));
+/** A null value removes the quota. */
+export const QUOTA_INPUT = {
+  entity: object({ "user": ENTITY_NAME, "client-id": ENTITY_NAME, "ip": ENTITY_NAME }),
+  key: text(100, 1),
+  value: nullable(positive),
 };
 export const CONFIRMATION = { isConfirmed: optional(flag) };
 
@@ -66,6 +77,7 @@ const CHANGE = object({
   deleteAcl: optional(object(ACL_INPUT)),
   setPassword: optional(object(PASSWORD_INPUT)),
   deleteUser: optional(object(USER_INPUT)),
+  setQuota: optional(object(QUOTA_INPUT)),
 });
 type DialogChange = ParsedBy<typeof CHANGE>;
 
@@ -78,11 +90,22 @@ export function configChangeOf({
   return { ...resource, ...(value === null ? { unset: [key] } : { set: { [key]: value } }) };
 }
 
+export function quotaChangeOf({
+  key,
+  value,
+  ...input
+}: NonNullable<DialogChange["setQuota"]>): QuotaChange {
+  const given = Object.entries(input.entity).filter(([, one]) => one !== undefined);
+  const entity = Object.fromEntries(given);
+  return { entity, ...(value === null ? { unset: [key] } : { set: { [key]: value } }) };
+}
+
 function proposed(change: DialogChange): ProposedChange {
   const { alterConfig, deleteTopic, createAcl, deleteAcl, setPassword, deleteUser } = change;
   return {
     createTopic: change.createTopic ? [newTopicOf(change.createTopic)] : [],
     alterConfig: alterConfig ? [configChangeOf(alterConfig)] : [],
+    alterQuota: change.setQuota ? [quotaChangeOf(change.setQuota)] : [],
     deleteTopic: deleteTopic ? [deleteTopic] : [],
     writeRecord: change.writeRecord ? [change.writeRecord] : [],
     createAcl: createAcl ? [createAcl] : [],
@@ -92,6 +115,31 @@ function proposed(change: DialogChange): ProposedChange {
     deleteCredential:
       deleteUser?.mechanisms.map((mechanism) => ({ ...deleteUser, mechanism })) ?? [],
   };
+}
+
+/** `sessions.ts` rejects a user, other than a super user, to whom an ACL with a host applies. */
+async function consoleLockouts(
+  cluster: Cluster,
+  acl: Required<Acl> | undefined,
+): Promise<Consequence[]> {
+  if (acl === undefined || acl.host === "*") return [];
+  const { caller = "", callerGroups = [], superUsers } = await readPrincipals(cluster);
+  const { principal } = acl;
+  if (superUsers.includes(principal)) return [];
+  const groups = callerGroups === "unknown" ? [] : callerGroups.map((one) => `Group:${one}`);
+  const isOwn = ["User:*", caller, ...groups].includes(principal) && !superUsers.includes(caller);
+  const who = principal === "User:*" ? "every user except the super users" : principal;
+  const message =
+    `An ACL with a host locks ${who} out of the console` +
+    (isOwn ? ". That includes you: you could undo it only on the command line" : "");
+  return [{ kind: "lockout", needsOverride: isOwn, message }];
+}
+
+async function assessDialog(cluster: Cluster, change: DialogChange, isPreview: boolean) {
+  const options = { isPreview, isInteractive: isPreview };
+  const assessment = await assessChange(cluster, proposed(change), options);
+  assessment.consequences.push(...(await consoleLockouts(cluster, change.createAcl)));
+  return assessment;
 }
 
 function needsConfirmation({ kind, needsOverride }: Consequence): boolean {
@@ -104,8 +152,11 @@ export async function checkChange(
   change: DialogChange,
   isConfirmed = false,
 ): Promise<{ readonly warnings: string[] }> {
-  if (isConfirmed) return { warnings: [] };
-  const assessment = await assessChange(cluster, proposed(change), { isPreview: false });
+  if (isConfirmed) {
+    await checkInput(cluster, proposed(change));
+    return { warnings: [] };
+  }
+  const assessment = await assessDialog(cluster, change, false);
   const { consequences, unknown, missingPermissions } = assessment;
   const risks = [...consequences.filter(needsConfirmation), ...unknown];
   // Without the permission, the broker's denial is the more useful error.
@@ -145,7 +196,7 @@ const assess = route({
       rejectStateTopic(change.writeRecord.topic);
       await topicNamed(context, change.writeRecord.topic);
     }
-    const assessment = await assessChange(cluster, proposed(change), { isPreview: true });
+    const assessment = await assessDialog(cluster, change, true);
     const { consequences, unknown, ...rest } = assessment;
     const warnings = [...consequences, ...unknown].map(({ message }) => message);
     return { ...rest, warnings, basis: await basisOf(cluster, change, assessment) };

@@ -2,12 +2,21 @@
 
 import { HttpError } from "@odradek/http";
 import { readClientMetrics } from "@odradek/operations/traffic/client_metrics";
+import type { BrokerTraffic } from "@odradek/operations/traffic/measure";
+import type { ClientTraffic } from "@odradek/protocol/messages/odradek/traffic_report";
 import { flag, name, object, optional, text } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
 import { INSPECT_CLUSTER, route } from "../route.ts";
 
-/** The client ids that nodes and consoles use. */
-const INTERNAL = /^(?:(?:replica|broker|controller)-\d+|odradek-console)$/;
+/** Applications can choose the client ids of nodes too, so the software and the node must match. */
+function isInternal(
+  { clientId, software }: ClientTraffic,
+  brokers: readonly BrokerTraffic[],
+): boolean {
+  if (software !== "" && !software.startsWith("odradek ")) return false;
+  const [, id] = /^(?:replica|broker)-(\d+)$/.exec(clientId) ?? [];
+  return clientId === "odradek-console" || brokers.some((one) => `${one.id}` === id);
+}
 
 const listClients = route({
   input: object({ ...PAGING, withInternal: optional(flag) }),
@@ -16,7 +25,7 @@ const listClients = route({
     // The meter falls back to offsets if it is denied, and would report no clients.
     const [traffic] = await Promise.all([readings.traffic.within(500), readings.history.get()]);
     const all = traffic?.clients ?? [];
-    const shown = all.filter(({ clientId }) => withInternal || !INTERNAL.test(clientId));
+    const shown = all.filter((one) => withInternal || !isInternal(one, traffic?.brokers ?? []));
     const rows = shown.map((client) => {
       return { ...client, bytesRate: client.bytesInRate + client.bytesOutRate };
     });

@@ -2,7 +2,9 @@
 
 import { hash } from "node:crypto";
 import type { Cluster } from "@odradek/client";
+import { permissionObstacles } from "@odradek/operations/assessment/permissions";
 import { type Assumptions, readTopicIds } from "@odradek/operations/assumptions";
+import { nameWords } from "@odradek/operations/commands";
 import { type Letter, skippedCallbacksText } from "@odradek/operations/dead_letters/letter";
 import { resendChosen } from "@odradek/operations/dead_letters/resend";
 import { ResendBatches } from "@odradek/operations/dead_letters/resend_batch";
@@ -107,6 +109,7 @@ const planResend = route({
       const assumptions = await readAssumptions(context.cluster, topic);
       return { assumptions: { ...assumptions, ...(await sourceIds()) } };
     };
+    const writes = Array.from(pending.keys(), (topic) => ({ operation: "Write", topic }) as const);
     const plan = {
       assumptions: { ...counts.assumptions, ...(await sourceIds()) },
       steps: Array.from(pending, ([source, count]) => `Resend ${records(count)} to ${source}`),
@@ -116,7 +119,10 @@ const planResend = route({
         incomplete > 0 && `Skipping ${records(incomplete)} stored without a value`,
         callbacks > 0 && skippedCallbacksText(callbacks),
       ].filter((warning) => warning !== false),
-      obstacles: isPartial ? ["The topic cannot be read in time here: use the command"] : [],
+      obstacles: [
+        ...(isPartial ? ["The topic cannot be read in time here: use the command"] : []),
+        ...(await permissionObstacles(context.cluster, writes)),
+      ],
     };
     const run = async ({ cluster, signal, report }: OperationContext): Promise<void> => {
       await using resending = await Resending.begin(cluster, topic);
@@ -131,7 +137,7 @@ const planResend = route({
       const cause = "the others were deleted or resent since the preview";
       throw new OperationFailed(`Resent ${done} of ${records(total)}: ${cause}`);
     };
-    const words = ["dead-letters", "resend", "--topic", topic, ...flags, "--execute"];
+    const words = ["dead-letters", "resend", ...nameWords("--topic", topic), ...flags, "--execute"];
     const command = commandLine(context.options, words);
     const title = `Resend dead letters of ${topic}`;
     return previewOf(plan, { title, command, replan, run }, context);

@@ -2,6 +2,7 @@
 
 import { type Admin, type ListedGroup, unwrap } from "@odradek/client";
 import { HttpError } from "@odradek/http";
+import { nameWords } from "@odradek/operations/commands";
 import { executeGroupDeletion, planGroupDeletion } from "@odradek/operations/groups/deletion";
 import { fetchRecordTimes } from "@odradek/operations/groups/fetch_times";
 import {
@@ -187,7 +188,7 @@ const planDeletion = route({
     const group = await groupNamed(context, groupId);
     const replan = () => planGroupDeletion(context.cluster, group);
     const plan = await replan();
-    const words = [COMMANDS[kindOf(group)], "--delete", "--group", groupId];
+    const words = [COMMANDS[kindOf(group)], "delete", ...nameWords("--group", groupId)];
     const task: PreparedTask = {
       title: `Delete group ${groupId}`,
       command: commandLine(context.options, words),

@@ -3,6 +3,7 @@
 import { keyOf } from "@odradek/base";
 import { HttpError } from "@odradek/http";
 import { permissionObstacles } from "@odradek/operations/assessment/permissions";
+import { nameWords } from "@odradek/operations/commands";
 import { executeReset, plannedReset, recheckReset } from "@odradek/operations/groups/execute_reset";
 import { kindOf, withUncommitted } from "@odradek/operations/groups/kinds";
 import type { GroupPosition } from "@odradek/operations/groups/lag";
@@ -146,7 +147,8 @@ function commandWords({ group }: GroupState, scope: TopicScope | undefined, { fl
   const [tool, topicFlag, allFlag] = COMMANDS[kindOf(group)];
   const suffix = scope?.partitions ? `:${scope.partitions.join(",")}` : "";
   const scopeFlags = scope ? [topicFlag, scope.topic + suffix] : [allFlag];
-  return [tool, "--reset-offsets", "--group", group.groupId, ...scopeFlags, ...flags, "--execute"];
+  const named = nameWords("--group", group.groupId);
+  return [tool, "reset-offsets", ...named, ...scopeFlags, ...flags, "--execute"];
 }
 
 const planReset = route({

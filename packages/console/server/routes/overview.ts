@@ -4,6 +4,7 @@
 import type { TopicView } from "@odradek/client";
 import { HttpError } from "@odradek/http";
 import { backupHealth } from "@odradek/operations/backup/health";
+import { COMMANDS, quoted } from "@odradek/operations/commands";
 import { unresponsiveIds } from "@odradek/operations/snapshot/unknown";
 import { sumOfRates } from "@odradek/operations/traffic/rates";
 import { errorsFirst, type Finding, finding, reportJson } from "@odradek/operations/health/finding";
@@ -62,6 +63,7 @@ const summary = route({
 });
 
 const FINDINGS_MAX = 50;
+const LINKED_TOPICS_MAX = 10;
 
 /** An unavailable cluster is a finding. `diagnosis` is undefined until the deep checks complete. */
 async function readFindings({ readings, groupReadings }: RouteContext): Promise<{
@@ -83,7 +85,7 @@ async function readFindings({ readings, groupReadings }: RouteContext): Promise<
       severity: "unknown",
       subject: "cluster",
       message: explained.message,
-      remedy: "run `odradek doctor` to find the nodes that do not respond",
+      remedy: `run ${quoted(COMMANDS.doctor())} to find the nodes that do not respond`,
     });
     return { state: [failure], diagnosis: undefined };
   }
@@ -94,9 +96,11 @@ const findings = route({
   needs: () => INSPECT_CLUSTER,
   async run(_, context) {
     const { state, diagnosis } = await readFindings(context);
-    const all = errorsFirst([...state, ...(diagnosis ?? [])])
-      .map(reportJson)
-      .map(({ files: _files, ...fields }) => fields);
+    const all = errorsFirst([...state, ...(diagnosis ?? [])]).map((one) => {
+      const { files: _files, ...fields } = reportJson(one);
+      const { topics = [] } = one;
+      return { ...fields, topics: topics.slice(0, LINKED_TOPICS_MAX), topicCount: topics.length };
+    });
     return {
       findings: all.slice(0, FINDINGS_MAX),
       total: all.length,

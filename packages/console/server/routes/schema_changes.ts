@@ -4,6 +4,7 @@ import { HttpError } from "@odradek/http";
 import { permissionObstacles } from "@odradek/operations/assessment/permissions";
 import { assessCompatibility, assessNewVersion } from "@odradek/operations/assessment/schemas";
 import type { RegistrySchema } from "@odradek/serdes";
+import { nameWords } from "@odradek/operations/commands";
 import { integer, list, name, object, oneOf, optional, type ParsedBy, text } from "../input.ts";
 import type { PreparedTask } from "../plans.ts";
 import { commandLine, type RouteContext, route } from "../route.ts";
@@ -68,7 +69,13 @@ const planVersion = route({
   async run(input, context) {
     const { subject, ...schema } = input;
     const { difference, ...plan } = await checkVersion(input, context);
-    const words = ["schemas", "register", "--subject", subject, "--file", FILES[schema.schemaType]];
+    const words = [
+      "schemas",
+      "register",
+      ...nameWords("--subject", subject),
+      "--file",
+      FILES[schema.schemaType],
+    ];
     for (const one of schema.references) {
       words.push("--reference", `${one.name}=${one.subject}:${one.version}`);
     }
@@ -117,7 +124,7 @@ const planCompatibility = route({
         ]),
       };
     };
-    const flags = [...(subject ? ["--subject", subject] : []), "--set", level];
+    const flags = [...(subject ? nameWords("--subject", subject) : []), "--set", level];
     const task: PreparedTask = {
       title: `Set the compatibility of ${scope}`,
       resources: subject ? [{ type: "Subject", name: subject }] : [],

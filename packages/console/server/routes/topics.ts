@@ -5,6 +5,7 @@ import { HttpError } from "@odradek/http";
 import { isStateTopic } from "@odradek/metadata/guards/state_topics";
 import { ifAvailable } from "@odradek/operations/assessment/reads";
 import { readTopicConfigs } from "@odradek/operations/assessment/records";
+import { nameWords } from "@odradek/operations/commands";
 import { PartitionLookup } from "@odradek/operations/partition_lookup";
 import { readBounds } from "@odradek/operations/records/browse";
 import { type Unknown, unresponsiveIds } from "@odradek/operations/snapshot/unknown";
@@ -153,19 +154,31 @@ function heatOf(partitions: JoinedPartitions, cellsMax: number) {
 
 const summariesOf = memoized((topics: readonly TopicView[], ...load: PartitionLoad) => {
   const rowsOf = partitionRows(...load);
-  return topics.map((view) => ({ ...summaryOf(view, rowsOf(view)), view }));
+  return topics.map((view) => ({
+    ...summaryOf(view, rowsOf(view)),
+    view,
+    internalRank: Number(view.isInternal),
+  }));
 });
 
 const listTopics = route({
-  input: object({ ...PAGING, withInternal: optional(flag) }),
+  input: object({ ...PAGING, withInternal: optional(flag), onlyUnhealthy: optional(flag) }),
   async run(input, context) {
     const [topics, load] = await Promise.all([context.readings.topics.get(), readLoad(context)]);
-    const all = summariesOf(topics, ...load).filter(
-      ({ isInternal }) => input.withInternal === true || !isInternal,
-    );
-    const page = pageOf(all, input, ({ topic }) => [topic]);
+    const all = summariesOf(topics, ...load)
+      .filter(({ isInternal }) => input.withInternal === true || !isInternal)
+      .filter(
+        (one) =>
+          !input.onlyUnhealthy || one.offline + one.underReplicated + one.unknownPartitions > 0,
+      );
+    // Among unhealthy topics, the internal ones must not hide the user's.
+    const order = input.onlyUnhealthy && input.sort === "topic" ? { sort: "internalRank" } : {};
+    const page = pageOf(all, { ...input, ...order }, ({ topic }) => [topic]);
     const rowsOf = partitionRows(...load);
-    const rows = page.rows.map(({ view, ...row }) => ({ ...row, heat: heatOf(rowsOf(view), 24) }));
+    const rows = page.rows.map(({ view, internalRank: _, ...row }) => ({
+      ...row,
+      heat: heatOf(rowsOf(view), 24),
+    }));
     return { ...page, rows, unknown: await context.readings.unknown() };
   },
 });
@@ -281,7 +294,11 @@ const planDeletion = route({
   async run({ topic }, context) {
     rejectStateTopic(topic);
     const plan = await deletion.planTopicDeletion(context.cluster, topic);
-    const words = ["topics", "--delete", "--topic", topic];
+    const words = [
+      "topics",
+      "delete",
+      ...nameWords("--topic", topic, topic.replaceAll(".", "\\.")),
+    ];
     const task: PreparedTask = {
       title: `Delete topic ${topic}`,
       command: commandLine(context.options, words),

@@ -1,6 +1,7 @@
 // Lists transactions, and aborts one.
 
 import { BrokerRefused } from "@odradek/client";
+import { COMMANDS } from "@odradek/operations/commands";
 import { partitionName } from "@odradek/operations/snapshot/snapshot";
 import {
   executeTransactionAbort,
@@ -47,7 +48,7 @@ const planAbort = route({
   async run({ transactionalId }, context) {
     const replan = () => planTransactionAbort(context.cluster, transactionalId);
     const plan = await replan();
-    const words = ["transactions", "force-terminate", "--transactional-id", transactionalId];
+    const words = COMMANDS.terminateTransaction(transactionalId);
     const task: PreparedTask = {
       title: `Abort the transaction of ${transactionalId}`,
       command: commandLine(context.options, words),

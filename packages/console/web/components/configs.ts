@@ -17,6 +17,7 @@ type Entry = OutputOf<"configs.list">["rows"][number];
 
 interface ConfigsProps {
   readonly type: "topic" | "broker";
+  /** Empty for all brokers. */
   readonly name: string;
 }
 
@@ -34,14 +35,22 @@ function valueCell(entry: Entry): VNode {
   return div("row tight", clipped(entry.value, "mono"), span("muted wide nowrap", readable(entry)));
 }
 
-function edit(resource: ConfigsProps, { key, value, documentation, isSensitive }: Entry): void {
+/** Completes the title of a dialog. */
+function scopeOf({ type, name }: ConfigsProps): string {
+  if (type === "topic") return "";
+  return name === "" ? " for all brokers" : ` for broker ${name}`;
+}
+
+function edit(shown: ConfigsProps, entry: Entry): void {
+  const { key, value, documentation, isSensitive, isClusterWide } = entry;
+  const resource = isClusterWide ? { ...shown, name: "" } : shown;
   const inputOf = (values: FormValues) => ({
     ...resource,
     key,
-    value: withoutUnit(key, values.text("value")),
+    value: withoutUnit(key, isSensitive ? values.text("value") : values.text("value").trim()),
   });
   showAssessedForm({
-    title: `Edit ${key}`,
+    title: `Edit ${key}${scopeOf(resource)}`,
     description: documentation,
     fields: quantityOf(key)
       ? h(QuantityField, { name: "value", label: "Value", of: key, value: value ?? "" })
@@ -60,8 +69,8 @@ function edit(resource: ConfigsProps, { key, value, documentation, isSensitive }
 
 function reset(resource: ConfigsProps, { key }: Entry): void {
   showAssessedForm({
-    title: `Reset ${key}`,
-    description: `This removes the override, so the ${resource.type} uses the default again.`,
+    title: `Reset ${key}${scopeOf(resource)}`,
+    description: "This removes the override, so the default applies again.",
     submitText: "Reset",
     change: { alterConfig: { ...resource, key, value: null } },
     async submit(_, isConfirmed) {
@@ -80,7 +89,7 @@ export function Configs({
   const paging = usePaging("rank");
   const query = useQuery("configs.list", { ...resource, ...paging });
   const buttons = (row: Entry) => [
-    row.isOverride &&
+    row.canReset &&
       action("Reset", () => reset(resource, row), { kind: "quiet", label: `Reset ${row.key}` }),
     !row.isReadOnly &&
       action("Edit", () => edit(resource, row), { kind: "quiet", label: `Edit ${row.key}` }),

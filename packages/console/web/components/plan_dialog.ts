@@ -86,6 +86,15 @@ function planView(plan: PlanPreview, details: ComponentChild): ComponentChild {
 
 type Preview<Plan> = QueryState<Plan> & { readonly isIncomplete?: boolean };
 
+/** Throws for a value that the browser rejects. It would say why only at a submission. */
+function checkEntries(element: HTMLFormElement | null): void {
+  for (const field of element?.querySelectorAll<HTMLInputElement>("input:invalid") ?? []) {
+    const { validity, labels, validationMessage } = field;
+    const isUnfinished = validity.valueMissing && !validity.badInput;
+    if (!isUnfinished) throw new Error(`${labels?.[0]?.textContent}: ${validationMessage}`);
+  }
+}
+
 function usePreview<Plan extends PlanPreview>(options: PlanOptions<Plan>) {
   const ref = useRef<HTMLFormElement>(null);
   const [values, setValues] = useState<FormValues | undefined>(undefined);
@@ -96,6 +105,7 @@ function usePreview<Plan extends PlanPreview>(options: PlanOptions<Plan>) {
     const show = (state: Preview<Plan>) => controller.signal.aborted || setPreview(state);
     const preview = async (): Promise<void> => {
       try {
+        checkEntries(ref.current);
         if (!ref.current?.checkValidity()) show({ isIncomplete: true });
         else show({ data: await options.plan(new FormValues(ref.current), controller.signal) });
       } catch (thrown) {

@@ -3,7 +3,7 @@
 import type { VNode } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { div } from "../lib/dom.ts";
-import { quantityOf, withoutUnit, withUnit } from "../lib/units.ts";
+import { isRetention, quantityOf, withoutUnit, withUnit } from "../lib/units.ts";
 import { segmented } from "./basics.ts";
 import { textField } from "./fields.ts";
 
@@ -46,8 +46,6 @@ export function QuantityField({ name, label, of: key, value }: QuantityProps): V
   return div(
     { ref, class: "quantity", onInput: () => setText(control().value) },
     textField(name, label, { value: initial, hint: hintOf(key, text), ...need }),
-    value !== undefined &&
-      /^(log\.)?retention\./.test(key) &&
-      segmented("Presets", presets, [text, choose]),
+    value !== undefined && isRetention(key) && segmented("Presets", presets, [text, choose]),
   );
 }

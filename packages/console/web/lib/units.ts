@@ -22,6 +22,8 @@ const UNITS: Record<Quantity, readonly (readonly [text: string, RegExp, factor: 
   ],
 };
 const EXAMPLES = { ms: "ms, s, min, h, d or w", bytes: "B, KiB, MiB, GiB or TiB" };
+const SMALLEST = { ms: "ms", bytes: "B" };
+const LIKELY = { ms: "d", bytes: "GiB" };
 
 /** The unit of a configuration or quota key. */
 export function quantityOf(key: string): Quantity | undefined {
@@ -33,9 +35,25 @@ export function quantityOf(key: string): Quantity | undefined {
 export function withoutUnit(key: string, text: string): string {
   const quantity = quantityOf(key);
   if (quantity === undefined) return text;
-  if (/^\s*-?\d+\s*$/.test(text)) return text.trim();
+  if (isRetention(key) && /^\s*(unlimited|infinite|forever)\s*$/i.test(text)) return "-1";
+  if (/^\s*-?\d+\s*$/.test(text)) return bareNumber(key, quantity, text.trim());
   const terms = text.split(/(?<=[a-z])\s*(?=\d)/i);
   return `${terms.reduce((sum, term) => sum + termValue(key, quantity, term), 0n)}`;
+}
+
+export function isRetention(key: string): boolean {
+  return /^(log\.)?retention\./.test(key);
+}
+
+/** A retention of 7 is meant as days or GiB, but would delete everything. */
+function isAmbiguous(key: string, number: string): boolean {
+  return /(^|\.)retention\./.test(key) && Number(number) > 0 && Number(number) < 1000;
+}
+
+function bareNumber(key: string, quantity: Quantity, number: string): string {
+  if (!isAmbiguous(key, number)) return number;
+  const examples = `${number} ${LIKELY[quantity]} or ${number} ${SMALLEST[quantity]}`;
+  throw new Error(`Invalid ${key} "${number}": add a unit, such as ${examples}`);
 }
 
 /** One number with its unit; `1 d 12 h` has two. */
@@ -44,15 +62,25 @@ function termValue(key: string, quantity: Quantity, text: string): bigint {
     /^(\d+)(?:\.(\d+))?\s*([a-z]+)$/i.exec(text.trim()) ?? [];
   const factor = UNITS[quantity].find(([, pattern]) => pattern.test(unit))?.[2];
   if (factor === undefined) {
-    throw new Error(`Invalid ${key} "${text}": expected a number with ${EXAMPLES[quantity]}`);
+    const expected = EXAMPLES[quantity] + (isRetention(key) ? ", or -1 for no limit" : "");
+    throw new Error(`Invalid ${key} "${text}": expected a number with ${expected}`);
   }
   return (BigInt(whole + fraction) * factor) / 10n ** BigInt(fraction.length);
+}
+
+/** The value of a quota, which may be written as it is displayed: `10 MiB/s`, or `50%`. */
+export function quotaValue(key: string, text: string): number {
+  const suffix = key === "request_percentage" ? /\s*%\s*$/ : /\s*\/s\s*$/;
+  const limit = Number(withoutUnit(key, text.replace(suffix, "")));
+  if (limit > 0 && limit < Infinity) return limit;
+  throw new Error(`Invalid limit "${text}" for ${key}: expected a positive number`);
 }
 
 /** The value in the largest unit that represents it exactly. */
 export function withUnit(key: string, value: string): string {
   const quantity = quantityOf(key);
   if (quantity === undefined || !/^[1-9]\d*$/.test(value)) return value;
+  if (isAmbiguous(key, value)) return `${value} ${SMALLEST[quantity]}`;
   const unit = UNITS[quantity].find(([text, , factor]) => text && BigInt(value) % factor === 0n);
   return unit ? `${BigInt(value) / unit[2]} ${unit[0]}` : value;
 }

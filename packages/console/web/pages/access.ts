@@ -86,19 +86,21 @@ const USER_COLUMNS: readonly TableColumn<UserRow>[] = [
         row.credentials.map((one) => badge(one.mechanism)),
       ),
   },
-  actionsColumn((row) => [
-    rowAction("Set password", row.user, () => setPassword(row)),
-    rowAction("Delete", row.user, () => deleteUser(row)),
-  ]),
 ];
 
 function Users(): VNode {
   const paging = usePaging("user");
-  return pagedList(useQuery("users.list", paging), {
+  const query = useQuery("users.list", paging);
+  const enabled = query.data?.enabledMechanisms;
+  const actions = actionsColumn((row: UserRow) => [
+    rowAction("Set password", row.user, () => setPassword(enabled, row)),
+    rowAction("Delete", row.user, () => deleteUser(row)),
+  ]);
+  return pagedList(query, {
     label: "users",
     paging,
-    columns: USER_COLUMNS,
-    tools: action("Add user", () => setPassword(), { kind: "primary", icon: "plus" }),
+    columns: [...USER_COLUMNS, actions],
+    tools: action("Add user", () => setPassword(enabled), { kind: "primary", icon: "plus" }),
     empty: emptyState(
       "groups",
       "No SCRAM users",

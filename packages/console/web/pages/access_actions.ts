@@ -1,11 +1,11 @@
 // The dialogs that change ACLs, users and quotas.
 
 import { showAssessedForm } from "../components/assessed_dialog.ts";
-import { type FormValues, showForm } from "../components/dialog.ts";
-import { fieldRow, selectField, textField } from "../components/fields.ts";
+import type { FormValues } from "../components/dialog.ts";
+import { checkField, fieldRow, selectField, textField } from "../components/fields.ts";
 import { call, type InputOf, type OutputOf } from "../lib/api.ts";
 import { sentence } from "../lib/format.ts";
-import { withoutUnit, withUnit } from "../lib/units.ts";
+import { quotaValue, withUnit } from "../lib/units.ts";
 
 type AclInput = InputOf<"acls.create">;
 type UserRow = OutputOf<"users.list">["rows"][number];
@@ -47,13 +47,13 @@ export function capitalized(values: readonly string[]): (readonly [string, strin
 function aclOf(values: FormValues): AclInput {
   const resourceType = values.choice<AclInput["resourceType"]>("resourceType");
   return {
-    principal: values.text("principal"),
-    host: values.text("host"),
+    principal: values.text("principal").trim(),
+    host: values.text("host").trim(),
     permission: values.choice("permission"),
     operation: values.choice("operation"),
     patternType: values.choice("patternType"),
     resourceType,
-    resourceName: resourceType === "cluster" ? "kafka-cluster" : values.text("resourceName"),
+    resourceName: resourceType === "cluster" ? "kafka-cluster" : values.text("resourceName").trim(),
   };
 }
 
@@ -98,9 +98,10 @@ export function deleteAcl(acl: AclInput): void {
     acl.patternType === "prefixed"
       ? `every ${resourceType} that starts with ${resourceName}`
       : `${resourceType} ${resourceName}`;
+  const host = acl.host === "*" ? "any host" : acl.host;
   showAssessedForm({
     title: "Delete ACL",
-    description: `${sentence(permission)} ${principal} to ${operation} ${resource}`,
+    description: `${sentence(permission)} ${principal} to ${operation} ${resource}, from ${host}`,
     submitText: "Delete ACL",
     isDangerous: true,
     change: { deleteAcl: acl },
@@ -115,31 +116,50 @@ function mechanismsOf({ credentials }: UserRow) {
   return MECHANISMS.filter((one) => credentials.some(({ mechanism }) => mechanism === one));
 }
 
+type Mechanism = (typeof MECHANISMS)[number];
+
+/** Both are offered if `enabled` is unknown, or has none: users can be added before SCRAM is. */
+function offeredMechanisms(enabled: readonly string[] | null | undefined): readonly Mechanism[] {
+  const usable = MECHANISMS.filter((one) => enabled?.includes(one));
+  return usable.length > 0 ? usable : MECHANISMS;
+}
+
 /** An existing user's password is replaced for all its mechanisms, so the old one stops working. */
-export function setPassword(existing?: UserRow): void {
+export function setPassword(
+  enabled: readonly string[] | null | undefined,
+  existing?: UserRow,
+): void {
+  const offered = offeredMechanisms(enabled);
+  const own = existing ? mechanismsOf(existing) : [];
+  const others = offered.filter((one) => !own.includes(one));
   const inputOf = (values: FormValues) => ({
-    user: existing?.user ?? values.text("user"),
+    user: existing?.user ?? values.text("user").trim(),
     mechanisms: existing
-      ? mechanismsOf(existing)
-      : [values.choice<(typeof MECHANISMS)[number]>("mechanism")],
+      ? [...own, ...others.filter((one) => values.isChecked(one))]
+      : [values.choice<Mechanism>("mechanism")],
     password: values.text("password"),
   });
+  const isScramOff = enabled && !offered.some((one) => enabled.includes(one));
   showAssessedForm({
     title: existing ? `Set the password of ${existing.user}` : "Add user",
+    description: isScramOff
+      ? "No listener enables SCRAM yet, so this user cannot authenticate until one does."
+      : undefined,
     fields: [
       !existing &&
         fieldRow(
           textField("user", "Name", { required: true }),
-          selectField("mechanism", "Mechanism", MECHANISMS),
+          selectField("mechanism", "Mechanism", offered),
         ),
       textField("password", "Password", {
         type: "password",
         required: true,
         autoComplete: "new-password",
       }),
+      existing && others.map((one) => checkField(one, `Add ${one}`)),
     ],
     submitText: "Save",
-    change: (values) => (existing ? { setPassword: inputOf(values) } : {}),
+    change: (values) => ({ setPassword: inputOf(values) }),
     async submit(values, isConfirmed) {
       const input = inputOf(values);
       await call("users.setPassword", { ...input, isNew: !existing, isConfirmed });
@@ -165,15 +185,31 @@ export function deleteUser(row: UserRow): void {
 
 const LIMIT = { required: true, hint: "A byte rate can have a unit: 10 MiB" };
 
-function limitOf(key: string, values: FormValues): number {
-  const limit = Number(withoutUnit(key, values.text("limit").replace(/\/s$/, "")));
-  if (limit > 0 && limit < Infinity) return limit;
-  throw new Error(`Invalid limit "${values.text("limit")}": expected a positive number`);
+type QuotaInput = NonNullable<InputOf<"changes.plan">["setQuota"]>;
+
+function quotaSteps(inputOf: (values: FormValues) => QuotaInput, isNew: boolean) {
+  return {
+    submitText: "Save",
+    change: (values: FormValues) => ({ setQuota: inputOf(values) }),
+    async submit(values: FormValues, isConfirmed: boolean) {
+      await call("quotas.set", { ...inputOf(values), isNew, isConfirmed });
+      return "Saved the quota";
+    },
+  };
+}
+
+function newQuotaOf(values: FormValues): QuotaInput {
+  const [user, client, ip] = ["user", "client", "ip"].map((field) => {
+    const name = values.text(field).trim();
+    return name === "*" ? null : name || undefined;
+  });
+  const key = values.text("key");
+  const value = quotaValue(key, values.text("limit"));
+  return { entity: { user, "client-id": client, ip }, key, value };
 }
 
 export function setQuota(): void {
-  const entityName = (text: string) => (text === "*" ? null : text || undefined);
-  showForm({
+  showAssessedForm({
     title: "Add quota",
     description:
       "Name a user, a client id or both, or else an IP address. * sets the default for all.",
@@ -185,42 +221,31 @@ export function setQuota(): void {
       ),
       fieldRow(selectField("key", "Quota", QUOTA_KEYS), textField("limit", "Limit", LIMIT)),
     ],
-    submitText: "Save",
-    async submit(values) {
-      const [user, client, ip] = ["user", "client", "ip"].map((one) =>
-        entityName(values.text(one)),
-      );
-      const entity = { user, "client-id": client, ip };
-      await call("quotas.set", {
-        entity,
-        key: values.text("key"),
-        value: limitOf(values.text("key"), values),
-      });
-      return "Saved the quota";
-    },
+    ...quotaSteps(newQuotaOf, true),
   });
 }
 
 export function editQuota({ entity, label, key, value }: QuotaRow): void {
-  showForm({
+  showAssessedForm({
     title: `Edit the quota of ${label}`,
     fields: textField("limit", key, { ...LIMIT, value: withUnit(key, `${value}`) }),
-    submitText: "Save",
-    async submit(values) {
-      await call("quotas.set", { entity, key, value: limitOf(key, values) });
-      return "Saved the quota";
-    },
+    ...quotaSteps(
+      (values) => ({ entity, key, value: quotaValue(key, values.text("limit")) }),
+      false,
+    ),
   });
 }
 
 export function removeQuota({ entity, label, key }: QuotaRow): void {
-  showForm({
+  const removal = { entity, key, value: null };
+  showAssessedForm({
     title: "Remove quota",
     description: `This removes ${key} of ${label}.`,
     submitText: "Remove quota",
     isDangerous: true,
-    async submit() {
-      await call("quotas.set", { entity, key, value: null });
+    change: { setQuota: removal },
+    async submit(_, isConfirmed) {
+      await call("quotas.set", { ...removal, isConfirmed });
       return "Removed the quota";
     },
   });

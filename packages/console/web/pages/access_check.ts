@@ -42,6 +42,7 @@ function queryOf(url: URL): Query {
   };
 }
 
+/** The fields are uncontrolled, so the key replaces them when the URL has another query. */
 function queryForm(query: Query): VNode {
   const onSubmit = (event: Event): void => {
     event.preventDefault();
@@ -52,7 +53,7 @@ function queryForm(query: Query): VNode {
   const operations = capitalized(OPERATIONS.filter((one) => one !== "all"));
   const types = capitalized(RESOURCE_TYPES);
   return form(
-    { class: "card card-body fields", onSubmit },
+    { class: "card card-body fields", key: JSON.stringify(query), onSubmit },
     fieldRow(
       textField("principal", "Principal", { required: true, value: query.principal }),
       selectField("operation", "Operation", { choices: operations, value: query.operation }),
@@ -79,7 +80,11 @@ function Explanation(query: Query): VNode {
     const { isAllowed, verdict, reason, caveats, acls, omitted } = result;
     const aside = omitted > 0 && muted(`${count(omitted)} more are not shown`);
     return [
-      notice(isAllowed ? "ok" : "warning", strong("", verdict), p("", `${reason}.`)),
+      notice(
+        isAllowed && caveats.length === 0 ? "ok" : "warning",
+        strong("", verdict),
+        p("", `${reason}.`),
+      ),
       caveats.map((caveat) => notice("warning", `${caveat}.`)),
       acls.length > 0 &&
         card(

@@ -12,7 +12,7 @@ import {
   type TableColumn,
   usePaging,
 } from "../components/table.ts";
-import { type OutputOf, useQuery } from "../lib/api.ts";
+import { activeSession, type OutputOf, useQuery } from "../lib/api.ts";
 import { div, h, span } from "../lib/dom.ts";
 import { byteRate, bytes, count, plural } from "../lib/format.ts";
 import { topicUrl } from "../lib/router.ts";
@@ -28,6 +28,10 @@ const CROWDED = 0.85;
 export function BrokerPage({ id, tab }: { readonly id: number; readonly tab: string }): VNode {
   const query = useBrokers();
   const broker = query.data?.brokers.find((one) => one.id === id);
+  const isController = query.data?.controllers.some((one) => one.id === id);
+  const absence = isController
+    ? "This node is a dedicated controller. The list of brokers shows its state."
+    : "No broker has this id.";
   const description =
     broker &&
     `${broker.host}:${broker.port}${broker.rack === null ? "" : ` · Rack ${broker.rack}`}`;
@@ -40,8 +44,21 @@ export function BrokerPage({ id, tab }: { readonly id: number; readonly tab: str
       actions: broker && brokerActions(broker),
     },
     loaded(query, () =>
-      broker ? details(broker, tab) : emptyState("search", "Not found", "No broker has this id."),
+      broker ? details(broker, tab) : emptyState("search", "Not found", absence),
     ),
+  );
+}
+
+export function ClusterConfigsPage(): VNode {
+  return page(
+    {
+      title: "Cluster configuration",
+      parent: ["Brokers", "/brokers"],
+      description:
+        "An override here applies to every broker that has none of its own. " +
+        `Static values are those of broker ${activeSession().nodeId}.`,
+    },
+    h(Configs, { type: "broker", name: "" }),
   );
 }
 

@@ -18,7 +18,7 @@ import { icon } from "../components/icons.ts";
 import { loaded, unknownNotice } from "../components/states.ts";
 import { actionsColumn, dataTable, type TableColumn } from "../components/table.ts";
 import { type OutputOf, type QueryState, useQuery } from "../lib/api.ts";
-import { div, h, h2, h3, p, section, span, strong } from "../lib/dom.ts";
+import { a, div, h, h2, h3, p, section, span, strong } from "../lib/dom.ts";
 import { byteRate, bytes, count, plural } from "../lib/format.ts";
 import { balance, brokerActions, cancelMoves, decommission } from "./broker_actions.ts";
 import { UnfinishedOperations } from "./broker_operations.ts";
@@ -200,8 +200,10 @@ export function BrokersPage(): VNode {
     {
       title: "Brokers",
       description: "Where the replicas are, and which nodes can stop without affecting clients.",
-      actions:
+      actions: [
+        a({ class: "button", href: "/brokers/configuration" }, "Cluster configuration"),
         query.data && action("Balance", () => balance(), { kind: "primary", icon: "balance" }),
+      ],
     },
     loaded(query, (listed) => [
       unknownNotice(listed),

@@ -14,7 +14,6 @@ type Instance = OutputOf<"clients.instances">["rows"][number];
 type Metric = OutputOf<"clients.metrics">["rows"][number];
 
 const LIST_PATH = "/clients/metrics";
-const SUBSCRIBE = "odradek client-metrics --alter --name all --metrics '*' --interval 30000";
 const precise = new Intl.NumberFormat("en", { maximumSignificantDigits: 4 });
 
 export function userCell({ principal, host }: Pick<Instance, "principal" | "host">): VNode {
@@ -54,7 +53,7 @@ export function ClientInstances(): VNode {
     "No client pushes metrics",
     "Java, librdkafka and franz-go clients push the metrics that you subscribe to. A running " +
       "client can take five minutes to notice a new subscription.",
-    commandBlock([SUBSCRIBE, ...activeSession().connectionFlags].join(" ")),
+    commandBlock(activeSession().commands.subscribeToMetrics),
   );
   const query = useQuery("clients.instances", paging, 5000);
   return pagedList(query, { label: "instances", paging, columns: INSTANCE_COLUMNS, empty });

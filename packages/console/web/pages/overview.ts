@@ -13,19 +13,17 @@ import {
 } from "../components/basics.ts";
 import { Chart } from "../components/chart.ts";
 import { meter, sparkline } from "../components/graphics.ts";
-import { icon } from "../components/icons.ts";
 import { emptyState, loaded, unknownNotice } from "../components/states.ts";
 import { activeSession, type OutputOf, useQuery } from "../lib/api.ts";
-import { a, div, h, li, p, section, span, strong, ul } from "../lib/dom.ts";
-import { byteRate, count, duration, milliseconds, plural, rate, sentence } from "../lib/format.ts";
-import { groupUrl, integerParam, setParams, topicUrl, useUrl, withParams } from "../lib/router.ts";
+import { a, div, h, li, p, section, span, ul } from "../lib/dom.ts";
+import { byteRate, count, duration, milliseconds, plural, rate } from "../lib/format.ts";
+import { groupUrl, integerParam, setParams, topicUrl, useUrl } from "../lib/router.ts";
+import { FindingsCard } from "./findings.ts";
 import { firstRecordGuide } from "./topic_actions.ts";
 
 type Summary = OutputOf<"overview.summary">;
-type Findings = OutputOf<"overview.findings">;
 type Points = OutputOf<"overview.history">["points"];
 
-const FINDINGS_SHOWN = 4;
 const CHART_POINTS_MAX = 240;
 /** A voter that has not fetched for this long would start an election. */
 const VOTER_SILENCE_MS = 2000;
@@ -98,15 +96,16 @@ function totals(summary: Summary, isCurrent: boolean): VNode {
   const isComplete = isCurrent && summary.unknown.every(({ subject }) => subject === "groups");
   const atLeast = summary.unknown.some(({ subject }) => subject === "topics") ? "≥ " : "";
   const allLive = isCurrent ? status("All live", "good") : unknown;
+  const unhealthy = { href: "/topics?unhealthy=1&internal=1" };
   let replication = isComplete ? status("All in sync", "good") : unknown;
   if (underReplicated > 0)
-    replication = status(`${count(underReplicated)} under-replicated`, "warning");
-  if (offline > 0) replication = status(`${count(offline)} offline`, "bad");
+    replication = a(unhealthy, status(`${count(underReplicated)} under-replicated`, "warning"));
+  if (offline > 0) replication = a(unhealthy, status(`${count(offline)} offline`, "bad"));
   return stats([
     {
       label: "Brokers",
       value: count(brokers),
-      note: down > 0 ? status(`${down} down`, "bad") : allLive,
+      note: down > 0 ? a({ href: "/brokers" }, status(`${down} down`, "bad")) : allLive,
     },
     {
       label: "Partitions, including internal",
@@ -116,7 +115,7 @@ function totals(summary: Summary, isCurrent: boolean): VNode {
     {
       label: "Topics",
       value: atLeast + count(summary.topics),
-      note: summary.groups !== null && plural(summary.groups, "group"),
+      note: summary.groups !== null && a({ href: "/groups" }, plural(summary.groups, "group")),
     },
     {
       label: "Records in",
@@ -124,50 +123,6 @@ function totals(summary: Summary, isCurrent: boolean): VNode {
       note: byteRate(rates?.bytesInRate),
     },
   ]);
-}
-
-function findingItem({
-  severity,
-  subject,
-  fault,
-  remedy,
-  sinceMs,
-}: Findings["findings"][number]): VNode {
-  const since =
-    sinceMs !== null && muted(`for ${duration(Math.max(0, Date.now() - sinceMs) / 1000)}`);
-  return li(
-    `finding ${severity}`,
-    icon(severity),
-    div(
-      "finding-text",
-      div("row", span("visually-hidden", severity), strong("", sentence(subject)), since),
-      p("", sentence(fault)),
-      p("muted", strong("", "Remedy: "), remedy),
-    ),
-  );
-}
-
-function FindingsCard(): VNode {
-  const query = useQuery("overview.findings", {});
-  const isExpanded = useUrl().searchParams.has("findings");
-  if (query.data?.total === 0) {
-    if (query.error)
-      return card({ title: "Findings" }, p("card-note", `Unknown. ${query.error.message}.`));
-    const checked = query.data.isComplete
-      ? "Brokers, quorum, replication and disks were checked; groups, clients and logs every 2 min."
-      : "Brokers, quorum, replication and disks were checked. Checking groups and logs…";
-    return section("card all-clear", icon("ok"), strong("", "No problems found"), muted(checked));
-  }
-  const list = ({ findings, total }: Findings): ComponentChild => [
-    ul("findings", (isExpanded ? findings : findings.slice(0, FINDINGS_SHOWN)).map(findingItem)),
-    !isExpanded &&
-      total > FINDINGS_SHOWN &&
-      div("card-foot", a({ href: withParams({ findings: "all" }) }, `Show all ${total} findings`)),
-  ];
-  const hasError = query.data?.findings[0]?.severity === "error";
-  const aside =
-    query.data && badge(plural(query.data.total, "finding"), hasError ? "bad" : "warning");
-  return card({ title: query.data ? "Needs attention" : "Findings", aside }, loaded(query, list));
 }
 
 /** Merges neighboring points: rates by their mean, and latencies by their maximum. */

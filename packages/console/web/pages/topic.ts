@@ -99,9 +99,10 @@ function retentionTile(retention: Retention | undefined): StatTile {
   }
   const limit = size < 0 ? "" : `; ${bytes(size)} per partition`;
   const isTimed = ms >= 0 && Number.isSafeInteger(ms);
+  const time = ms < 1000 ? `${ms} ms` : duration(ms / 1000);
   return {
     label,
-    value: isTimed ? duration(ms / 1000) : limit ? "By size" : "Unlimited",
+    value: isTimed ? time : limit ? "By size" : "Unlimited",
     note: note + limit,
   };
 }
@@ -124,7 +125,7 @@ function totals(topic: Described, retention: Retention | undefined): VNode {
       value: byteRate(topic.bytesInRate),
       note: `${rate(topic.recordsInRate).replace("/s", " records/s")}`,
     },
-    { label: "Consumed", value: byteRate(topic.bytesOutRate), note: "By all groups" },
+    { label: "Consumed", value: byteRate(topic.bytesOutRate), note: "Including this console" },
     ...(topic.isTiered ? tierTiles(topic) : []),
   ]);
 }

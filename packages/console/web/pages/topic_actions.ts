@@ -15,8 +15,11 @@ import { navigate, topicUrl } from "../lib/router.ts";
 import { withoutUnit } from "../lib/units.ts";
 
 export function produceCommand(topic: string): string {
-  const flags = activeSession().connectionFlags.join(" ");
-  return `echo hello | odradek produce --topic ${topic} ${flags}`;
+  // The name of a topic needs no quoting.
+  return activeSession().commands.produce.replace(
+    " TOPIC ",
+    topic.startsWith("-") ? ` --topic=${topic} ` : ` ${topic} `,
+  );
 }
 
 export function firstRecordGuide(): VNode {

@@ -3,6 +3,7 @@
 import type { VNode } from "preact";
 import { action, badge, nameLink, page, paramToggle } from "../components/basics.ts";
 import { heatStrip } from "../components/graphics.ts";
+import { emptyState } from "../components/states.ts";
 import { numberColumn, pagedList, type TableColumn, usePaging } from "../components/table.ts";
 import { type OutputOf, useQuery } from "../lib/api.ts";
 import { div } from "../lib/dom.ts";
@@ -48,8 +49,12 @@ const TIERED_SIZES: readonly TableColumn<Row>[] = [
 
 export function TopicsPage(): VNode {
   const paging = usePaging("topic");
-  const withInternal = useUrl().searchParams.has("internal");
-  const query = useQuery("topics.list", { ...paging, withInternal });
+  const { searchParams } = useUrl();
+  const [withInternal, onlyUnhealthy] = [
+    searchParams.has("internal"),
+    searchParams.has("unhealthy"),
+  ];
+  const query = useQuery("topics.list", { ...paging, withInternal, onlyUnhealthy });
   const hasTiered = query.data?.rows.some(({ isTiered }) => isTiered);
   return page(
     {
@@ -63,8 +68,14 @@ export function TopicsPage(): VNode {
       paging,
       columns: [...COLUMNS, ...(hasTiered ? TIERED_SIZES : SIZE)],
       keyOf: ({ topic }) => topic,
-      tools: paramToggle("internal", "Internal topics"),
-      empty: firstRecordGuide(),
+      tools: div(
+        "row",
+        paramToggle("unhealthy", "Only unhealthy"),
+        paramToggle("internal", "Internal topics"),
+      ),
+      empty: onlyUnhealthy
+        ? emptyState("ok", `No ${withInternal ? "" : "application "}topic is unhealthy`)
+        : firstRecordGuide(),
     }),
   );
 }

@@ -6,7 +6,7 @@ import type { IconName } from "../components/icons.ts";
 import { emptyState } from "../components/states.ts";
 import { a, div, h } from "../lib/dom.ts";
 import { AccessPage } from "../pages/access.ts";
-import { BrokerPage } from "../pages/broker.ts";
+import { BrokerPage, ClusterConfigsPage } from "../pages/broker.ts";
 import { BrokersPage } from "../pages/brokers.ts";
 import { InstancePage } from "../pages/client_metrics.ts";
 import { ClientsPage } from "../pages/clients.ts";
@@ -45,7 +45,11 @@ export function pageAt({ pathname, searchParams }: URL): VNode {
     case "groups":
       return groupId === null ? h(GroupsPage, { key }) : h(GroupPage, { key, groupId });
     case "brokers":
-      return name === "" ? h(BrokersPage, { key }) : h(BrokerPage, { key, id: Number(name), tab });
+      if (name === "") return h(BrokersPage, { key });
+      if (name === "configuration") return h(ClusterConfigsPage, { key });
+      return /^\d{1,10}$/.test(name)
+        ? h(BrokerPage, { key, id: Number(name), tab })
+        : h(NotFoundPage, { key });
     case "clients": {
       const instanceId = searchParams.get("id");
       if (instanceId === null) return h(ClientsPage, { key: first, tab: name });

@@ -3,8 +3,8 @@
 
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { kindOf } from "@odradek/metadata/extensions/keys";
-import { EXEMPT_KEY, GuardViolation, isExempt } from "@odradek/metadata/guards/check";
-import { POLICIES_KEY } from "@odradek/metadata/guards/policies";
+import { GuardViolation, isExempt } from "@odradek/metadata/guards/check";
+import { CLUSTER_WIDE_KEYS } from "@odradek/metadata/guards/cluster_wide_keys";
 import { MAINTENANCE_KEY } from "@odradek/metadata/maintenance";
 import { Refusal } from "@odradek/protocol/refusal";
 import { LEDGER_KEY } from "../../balancer/ledger.ts";
@@ -18,7 +18,7 @@ export interface BrokerConfigsChange extends ConfigsChange {
 const BACKUP_RETENTION_KEY = "odradek.backup.retention.ms";
 const BACKUP_RETENTION_MS_MIN = 3_600_000;
 
-const PROBLEMS = new Map([
+const PROBLEMS = new Map<string, string>([
   [LEDGER_KEY, "only the controller may change it; odradek.balancing.enable=false stops new moves"],
   [MAINTENANCE_KEY, "change it with `odradek maintenance`"],
 ]);
@@ -55,11 +55,11 @@ function isUnreadable(key: string, text = ""): boolean {
   return kind?.codec.decode(text, kind.version).ok === false;
 }
 
-/** A value for one node would apply only while that node is the active controller. */
+/** A value for one node would be ignored, or apply only while it is the active controller. */
 function checkSingleBroker({ name, before, after }: ConfigsChange): void {
-  for (const key of [POLICIES_KEY, EXEMPT_KEY]) {
+  for (const key of CLUSTER_WIDE_KEYS) {
     if (!after.has(key) || after.get(key) === before.get(key)) continue;
-    const remedy = "set it for the whole cluster, with --entity-default";
+    const remedy = PROBLEMS.get(key) ?? "set it for the whole cluster, with --entity-default";
     throw new Refusal("INVALID_REQUEST", `Cannot set ${key} for broker ${name}: ${remedy}`);
   }
 }

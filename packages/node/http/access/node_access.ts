@@ -156,6 +156,15 @@ export class NodeAccess implements AppAccess {
     return this.#decide(caller, operation, resource)?.isAllowed ?? true;
   }
 
+  denyingAcl(
+    caller: Caller,
+    operation: Operation,
+    resource: Resource,
+  ): ReturnType<AppAccess["denyingAcl"]> {
+    const { isAllowed, rule } = this.#decide(caller, operation, resource) ?? {};
+    return isAllowed || typeof rule === "string" ? undefined : rule;
+  }
+
   allowsAll(principal: Principal, operation: Operation, type: Resource["type"]): boolean {
     return this.#authorizer?.decideForAll({ principal, operation, type }) ?? true;
   }

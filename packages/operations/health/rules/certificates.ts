@@ -19,7 +19,7 @@ function certificatesOf({ nodes, kubernetes }: ReportFacts): Certificate[] {
       subject: `node ${id}`,
       name: `the certificate of listener ${listener}`,
       notAfterMs,
-      remedy: "replace it; `odradek certificates` can issue a new one",
+      remedy: "replace it; odradek certificates can issue a new one",
       files: [`metrics/${id}/first.txt`],
     })),
   );

@@ -2,7 +2,7 @@
 // are throttled, send what is too large, meet a limit, or may not do what they try.
 
 import { onOneLine } from "@odradek/base/texts/one_line";
-import { shellWord } from "@odradek/base/texts/shell_word";
+import { COMMANDS, type CommandResource, quoted } from "../../commands.ts";
 import type { ReportFacts } from "../../diagnosis/facts/facts.ts";
 import { DENIED, type LoggedLine } from "../../diagnosis/facts/logged.ts";
 import type { FindingFields } from "../finding.ts";
@@ -32,7 +32,9 @@ export const throttledClients: Rule = ({ samples }) =>
         subject,
         message: `it ${what} more than its quota allows, and is throttled by ${wait} per response`,
         sinceMs: null,
-        remedy: `raise its ${key} with odradek configs alter, or reduce its load`,
+        remedy:
+          `reduce its load, or raise its ${key}; ` +
+          `${quoted(COMMANDS.describeQuotas())} lists the quotas`,
         files: ["config/quotas.json", `metrics/${worst?.node}/second.txt`],
       };
     });
@@ -112,7 +114,7 @@ export const rejectedProducers: Rule = ({ rejections }) =>
       )} rejected new producers in the last minute, because this limit is reached`,
       remedy:
         "the broker's log names the clients that create most ids. Fix them, or raise the limit " +
-        `with odradek configs alter --broker-defaults ${limit}=N`,
+        `with ${quoted(COMMANDS.setClusterConfig(limit, "N"))}`,
       files: ["features/rejections.json"],
     }),
   );
@@ -131,12 +133,29 @@ export const metBounds: Rule = (facts) =>
       files: [...new Set(lines.map(({ file }) => file))],
     }));
 
-const FLAGS: Readonly<Record<string, string>> = {
-  Topic: "--topic",
-  Group: "--group",
-  TransactionalId: "--transactional-id",
-  Cluster: "--cluster",
+const RESOURCE_TYPES: Readonly<Record<string, CommandResource["type"]>> = {
+  Topic: "topic",
+  Group: "group",
+  TransactionalId: "transactional-id",
+  Cluster: "cluster",
 };
+
+/** `line` is the broker's log line of a denial. */
+function accessRemedy(line: string): string {
+  const [, principal = "", logged = "", , kind = "", name = ""] = DENIED.exec(line) ?? [];
+  const type = RESOURCE_TYPES[kind];
+  if (type === undefined) return `add an ACL that allows ${logged} on this ${kind}`;
+  const entry = { principal, operation: logged.replaceAll("_", ""), resource: { type, name } };
+  if (line.includes(" based on rule MatchingAcl")) {
+    return `remove the Deny ACL that ${quoted(COMMANDS.explainAccess(entry))} shows`;
+  }
+  if (type !== "topic" || logged !== "DESCRIBE") return quoted(COMMANDS.allow(entry));
+  // Producers and consumers look the topic up first, so the line does not say which this is.
+  return (
+    `${quoted(COMMANDS.allowProducer(principal, name))} for a producer, or ` +
+    `${quoted(COMMANDS.allowConsumer(principal, name))} for a consumer`
+  );
+}
 
 /** Each principal once, with what it was denied most. A line may stand for many requests. */
 export const deniedClients: Rule = (facts) =>
@@ -146,19 +165,7 @@ export const deniedClients: Rule = (facts) =>
       return `${operation} on ${type} ${name}`;
     });
     const [first] = [...all.values()].sort((a, b) => b.length - a.length);
-    const [, , operation = "", host = "", type = "", name = ""] =
-      DENIED.exec(first?.[0]?.msg ?? "") ?? [];
-    const flag = `${FLAGS[type]}${type === "Cluster" ? "" : ` ${shellWord(name)}`}`;
-    // Writers and readers look the topic up first, and get no further.
-    const isFirst = type === "Topic" && operation === "DESCRIBE";
-    const right = isFirst ? "--producer" : `--operation ${operation}`;
-    const readers = isFirst
-      ? "; consumers need --consumer --group GROUP instead of --producer"
-      : "";
-    const rule =
-      type in FLAGS
-        ? `--allow-principal ${shellWord(principal)} ${right} ${flag}${readers}`
-        : "--allow-principal … --operation …";
+    const [, , , host = ""] = DENIED.exec(first?.[0]?.msg ?? "") ?? [];
     const requests = count === 1 ? "a request" : `about ${count} requests`;
     const permissions = counted("permission", [...all.keys()]);
     return {
@@ -166,7 +173,7 @@ export const deniedClients: Rule = (facts) =>
       subject: principal,
       message: `${requests} from ${host} ${count === 1 ? "was" : "were"} denied: ${permissions}`,
       sinceMs: lines[0]?.timeMs ?? null,
-      remedy: `if this user should have access: odradek acls add ${rule}`,
+      remedy: `if this user should have access: ${accessRemedy(first?.[0]?.msg ?? "")}`,
       files: [...new Set(lines.map(({ file }) => file))],
     };
   });

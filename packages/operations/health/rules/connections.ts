@@ -1,7 +1,7 @@
 // Explains why a client cannot reach an address or create a topic, and which setting fixes it.
 
 import { type Address, addressText } from "@odradek/base";
-import { shellName } from "@odradek/base/texts/shell_word";
+import { COMMANDS, quoted } from "../../commands.ts";
 import type { DeadEnd, KnownNode, Visit } from "../../doctor/visit.ts";
 import type { TopicTrouble, WantedTopics } from "../../doctor/wanted_topics.ts";
 import type { NodeVisit } from "../../doctor/way.ts";
@@ -77,8 +77,8 @@ function explainTopic(
   if (name === undefined && named?.error === "POLICY_VIOLATION") return undefined;
   if (access === "none") {
     const remedy =
-      `odradek acls add --allow-principal User:NAME --topic ${name} with --producer, or with ` +
-      "--consumer --group GROUP";
+      `${quoted(COMMANDS.allowProducer("User:NAME", `${name}`))} for a producer, or ` +
+      `${quoted(COMMANDS.allowConsumer("User:NAME", `${name}`))} for a consumer`;
     return { message: "this user lacks the Describe permission on it", remedy };
   }
   if (access === "describe") return undefined;
@@ -89,7 +89,7 @@ function explainTopic(
   if (isThere || name === undefined || isAutomatic) return undefined;
   return {
     message: "the topic does not exist, and automatic topic creation is disabled",
-    remedy: `odradek topics create ${shellName("--topic", name)}, or set auto.create.topics.enable`,
+    remedy: `${quoted(COMMANDS.createTopic(name))}, or set auto.create.topics.enable`,
   };
 }
 
@@ -161,7 +161,7 @@ function fenced({ id }: KnownNode, { deadEnd }: Visit): Explanation {
     deadEnd === undefined
       ? `check that node ${id} can reach the controllers: run odradek health on its machine`
       : `start node ${id}, which is also unreachable; its log shows why it exited; if it was ` +
-        `decommissioned: odradek cluster unregister ${id}`;
+        `decommissioned: ${quoted(COMMANDS.unregister(id))}`;
   return { message, remedy };
 }
 

@@ -3,6 +3,7 @@
 
 import { shellName } from "@odradek/base/texts/shell_word";
 import { unreadableMessage, unreadableRemedy } from "@odradek/metadata/extensions/messages";
+import { COMMANDS, quoted } from "../../commands.ts";
 import { backupHealth, graceText } from "../../backup/health.ts";
 import { linkHealth } from "../../mirroring/health.ts";
 import { counted } from "../../texts.ts";
@@ -23,11 +24,16 @@ export const unhealthyBackups: Rule = ({ backups }) => {
   if (state === "ok") return [];
   if (state === "none" && problem === undefined) {
     return [
-      { ...common, severity: "warning", message: summary, remedy: "run odradek backup create" },
+      {
+        ...common,
+        severity: "warning",
+        message: summary,
+        remedy: `run ${quoted(COMMANDS.createBackup())}`,
+      },
     ];
   }
   const message = problem === undefined ? summary : `${summary}. ${problem}`;
-  const remedy = "odradek backup list shows the points and the progress";
+  const remedy = `${quoted(COMMANDS.listBackups())} shows the points and the progress`;
   return [{ ...common, severity: "error", message, remedy }];
 };
 
@@ -105,8 +111,6 @@ export const unhealthyMirrors: Rule = ({ mirrors = [] }) =>
       severity: state === "halted" || state === "failing" ? "error" : "warning",
       subject: "mirrors",
       message: summary,
-      remedy:
-        `see odradek mirror status ${shellName("--link", name)}, ` +
-        "and docs/operate/mirroring.md",
+      remedy: `see ${quoted(COMMANDS.mirrorStatus(name))}, and docs/operate/mirroring.md`,
       files: ["features/mirrors.json"],
     }));

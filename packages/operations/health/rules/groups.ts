@@ -1,8 +1,8 @@
 // Rules about groups that stand still, and transactions that never end.
 
 import { keyOf } from "@odradek/base";
-import { shellName, shellWord } from "@odradek/base/texts/shell_word";
 import { isSchedulerGroup } from "@odradek/protocol/queues/names";
+import { COMMANDS, quoted } from "../../commands.ts";
 import type { ReportFacts, ToldGroup } from "../../diagnosis/facts/facts.ts";
 import type { FindingFields } from "../finding.ts";
 import type { Rule } from "../rule.ts";
@@ -100,7 +100,7 @@ function unmoved(first: ToldGroup, second: ToldGroup): Trouble | undefined {
       `it has members but has not ${progress} for … or longer, despite a lag of ${lag} records ` +
       `in ${counted("partition", behind.map(placeName))}`,
     remedy: isQueue
-      ? `run \`odradek queues describe ${shellWord(first.groupId)}\`: ` +
+      ? `run ${quoted(COMMANDS.describeQueue(first.groupId))}: ` +
         "long jobs may be running, or the workers may be stuck"
       : "see the consumer logs: the consumers may be stuck on a record, or commit too rarely",
   };
@@ -129,7 +129,6 @@ export const hangingTransactions: Rule = ({ offsets, transactions, manifest }) =
     (place.transactions ?? []).flatMap((one): FindingFields[] => {
       const isKnown = expected.has(`${one.producerId} ${placeName(place)}`);
       if (isKnown || manifest.createdMs - one.lastTimestamp < TIMEOUT_MS_MAX) return [];
-      const { topic, partition } = place;
       return [
         {
           severity: "error",
@@ -138,9 +137,7 @@ export const hangingTransactions: Rule = ({ offsets, transactions, manifest }) =
             "hanging transaction: read_committed consumers cannot read past offset " +
             `${place.lastStable}`,
           sinceMs: one.lastTimestamp,
-          remedy:
-            `odradek transactions abort ${shellName("--topic", topic)} --partition ${partition} ` +
-            `--start-offset ${one.transactionStart}`,
+          remedy: quoted(COMMANDS.abortTransaction(place, one.transactionStart)),
           files: manifest.files.flatMap(({ file }) => (/^topics\/offsets-/.test(file) ? file : [])),
         },
       ];
@@ -163,8 +160,8 @@ export const overdueTransactions: Rule = ({ transactions, manifest }: ReportFact
           `${durationText(timeoutMs)}`,
         sinceMs: startedMs ?? null,
         remedy:
-          `see the log of node ${coordinator}, its coordinator; odradek transactions ` +
-          `force-terminate ${shellName("--transactional-id", transactionalId)} aborts it`,
+          `see the log of node ${coordinator}, its coordinator; ` +
+          `${quoted(COMMANDS.terminateTransaction(transactionalId))} aborts it`,
         files: [`groups/transactions-${coordinator}.jsonl`, `nodes/${coordinator}/log/`],
       },
     ];

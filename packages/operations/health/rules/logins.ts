@@ -1,7 +1,7 @@
 // A rule about logins that nodes refuse again and again: a client with a wrong password, or a user
 // that was never made.
 
-import { shellWord } from "@odradek/base/texts/shell_word";
+import { COMMANDS, quoted } from "../../commands.ts";
 import type { ReportFacts } from "../../diagnosis/facts/facts.ts";
 import { type LoggedLine, REFUSED_LOGIN } from "../../diagnosis/facts/logged.ts";
 import { parsed } from "../../diagnosis/facts/parsed.ts";
@@ -91,12 +91,11 @@ function remedyOf({ user = "", why }: RefusedLogin, { scramUsers, kubernetes }: 
     known === undefined
       ? "the user does not exist"
       : `this user has credentials for ${known.join(" and ")} only, not for ${mechanism}`;
-  const name = shellWord(user);
-  const change = `alter --user ${name} '${mechanism}=[password-file=FILE]'`;
+  const command = quoted(COMMANDS.setPassword(user, mechanism));
   const chart =
     "; with the Helm chart, add it to the Secret named by users.secret and run helm upgrade, " +
     "which creates the users";
-  return `${lack}: odradek configs ${change}${kubernetes.pods.length > 0 ? chart : ""}`;
+  return `${lack}: ${command}${kubernetes.pods.length > 0 ? chart : ""}`;
 }
 
 /** An attacker may have chosen it to harm a terminal. */

@@ -1,10 +1,11 @@
 // Rules about partitions: who leads them, and how many have what was written.
 
+import { COMMANDS, quoted } from "../../commands.ts";
 import { firstOf } from "../../diagnosis/facts/changes.ts";
 import type { ReportFacts, ToldPartition } from "../../diagnosis/facts/facts.ts";
 import type { FindingFields } from "../finding.ts";
 import type { Rule } from "../rule.ts";
-import { counted, nodeNames, placeName } from "../../texts.ts";
+import { counted, nodeNames, placeName, topicsOf } from "../../texts.ts";
 
 const FILES = ["topics/partitions.jsonl"];
 
@@ -30,8 +31,8 @@ function onlyReplicaRemedy(without: readonly ToldPartition[]): string {
   );
   return (
     `the volume of the only replica is missing or has failed on ${nodes}: bring it back and ` +
-    "restart the node; if it was replaced, continue without its records with odradek " +
-    `leader-election --election-type unclean --topic ${topic} --partition ${partition}` +
+    "restart the node; if it was replaced, continue without its records with " +
+    quoted(COMMANDS.electUnclean({ topic, partition })) +
     (without.length > 1 ? ", and likewise for the others" : "")
   );
 }
@@ -43,7 +44,7 @@ function replicatedRemedy(without: readonly ToldPartition[], running: readonly n
       ? "start any stopped replicas, and search the brokers' logs for withheld or offline ones"
       : `start ${nodeNames([...candidates].sort((a, b) => a - b))}, which can become leader ` +
         "without losing records unless a replica is withheld";
-  return `${first}; failing that, see odradek leader-election --election-type most-complete`;
+  return `${first}; failing that, see ${quoted(COMMANDS.planElections())}`;
 }
 
 function leaderless(
@@ -61,6 +62,7 @@ function leaderless(
         "produce or consume",
       sinceMs: firstOf(without.map(changedPlace), changes.leaderLost),
       remedy,
+      topics: topicsOf(without),
       files: FILES,
     },
   ];
@@ -74,7 +76,16 @@ export const unreachableLeaders: Rule = ({ partitions, way }) => {
     if (led.length === 0) return [];
     const message = `no reachable leader for ${counted("partition", led.map(placeName))}`;
     const remedy = `check node ${id}, which leads them`;
-    return [{ severity: "error", subject: "partitions", message, remedy, files: FILES }];
+    return [
+      {
+        severity: "error",
+        subject: "partitions",
+        message,
+        remedy,
+        topics: topicsOf(led),
+        files: FILES,
+      },
+    ];
   });
 };
 
@@ -91,22 +102,22 @@ function candidatesOf(one: ToldPartition): readonly number[] {
 
 export const underMinIsr: Rule = (facts) => {
   const short = facts.partitions.filter((one) => isShort(one, facts));
-  const findings = [...Map.groupBy(short, ({ topic }) => topic)].map(
-    ([topic, some]): FindingFields => {
-      const least = minIsr(topic, facts);
-      const missing = new Set(some.flatMap(missingOf));
-      return {
-        severity: "error",
-        subject: `topic ${topic}`,
-        message:
-          `writes with acks=all are rejected in ${counted("partition", some.map(placeName))}: ` +
-          `fewer than min.insync.replicas (${least}) are in sync`,
-        sinceMs: firstOf(some.map(changedPlace), facts.changes.inSync),
-        remedy: `find out why ${nodeNames([...missing].sort((a, b) => a - b))} cannot replicate`,
-        files: [...FILES, "config/topics.jsonl"],
-      };
-    },
-  );
+  const byTopic = Map.groupBy(short, ({ topic }) => topic);
+  const findings = topicsOf(short).map((topic): FindingFields => {
+    const some = byTopic.get(topic) ?? [];
+    const least = minIsr(topic, facts);
+    const missing = new Set(some.flatMap(missingOf));
+    return {
+      severity: "error",
+      subject: `topic ${topic}`,
+      message:
+        `writes with acks=all are rejected in ${counted("partition", some.map(placeName))}: ` +
+        `fewer than min.insync.replicas (${least}) are in sync`,
+      sinceMs: firstOf(some.map(changedPlace), facts.changes.inSync),
+      remedy: `find out why ${nodeNames([...missing].sort((a, b) => a - b))} cannot replicate`,
+      files: [...FILES, "config/topics.jsonl"],
+    };
+  });
   return [...findings, ...unreadMinIsr(facts)];
 };
 
@@ -139,6 +150,7 @@ export const underReplicated: Rule = (facts) => {
         counted("partition", behind.map(placeName)),
       sinceMs: firstOf(behind.map(changedPlace), facts.changes.inSync),
       remedy: "if it is running, it may be catching up: check again in a minute",
+      topics: topicsOf(behind),
       files: FILES,
     },
   ];

@@ -1,8 +1,9 @@
 // Finds the nodes whose loss would stop the cluster or lose data, even if all others are healthy.
 
 import { REDUNDANT_REPLICAS } from "@odradek/metadata/redundancy";
+import { COMMANDS, quoted } from "../../commands.ts";
 import type { ReportFacts } from "../../diagnosis/facts/facts.ts";
-import { counted, nodeNames, placeName } from "../../texts.ts";
+import { counted, nodeNames, placeName, topicsOf } from "../../texts.ts";
 import { majorityOf, type PermanentCost, permanentCost } from "../can_stop.ts";
 import type { FindingFields } from "../finding.ts";
 import type { Rule } from "../rule.ts";
@@ -66,6 +67,7 @@ function partitionFindings(facts: ReportFacts, brokerCount: number): FindingFiel
         subject: "partitions",
         message: `the loss of ${anyOf(nodes)} would ${effect}`,
         remedy: remedyOf(exposed, partitions, brokerCount),
+        topics: topicsOf(exposed),
         files: ["topics/partitions.jsonl", "config/topics.jsonl"],
       },
     ];
@@ -79,9 +81,9 @@ function remedyOf(
 ): string {
   const most = exposed.reduce((max, { replicas }) => Math.max(max, replicas.length), 0);
   if (most >= REDUNDANT_REPLICAS) {
-    const [topic] = topicsOf(exposed.filter(({ replicas }) => replicas.length === most));
-    const command = `odradek configs alter --topic ${topic} min.insync.replicas`;
-    return `add replicas, or lower the minimum of each topic: ${command}=${most - 1}`;
+    const [topic = ""] = topicsOf(exposed.filter(({ replicas }) => replicas.length === most));
+    const command = quoted(COMMANDS.setTopicConfig(topic, "min.insync.replicas", most - 1));
+    return `add replicas, or lower the minimum of each topic: ${command}`;
   }
   const factor = Math.min(REDUNDANT_REPLICAS, brokerCount);
   const canGrow = factor > most;
@@ -91,12 +93,8 @@ function remedyOf(
   const isAll =
     topics.length > NAMED_TOPICS_MAX && all.every(({ replicas }) => replicas.length <= target);
   const pattern = isAll ? ".*" : topics.map((name) => name.replaceAll(".", "\\.")).join("|");
-  const command = `odradek topics alter --topic '${pattern}' --replication-factor ${target}`;
+  const command = quoted(COMMANDS.setReplicationFactor(pattern, target));
   return canGrow ? command : `run three brokers, as in ${GUIDE}, and then: ${command}`;
-}
-
-function topicsOf(partitions: readonly ExposedPartition[]): string[] {
-  return [...new Set(partitions.map(({ topic }) => topic))];
 }
 
 function anyOf(ids: readonly number[]): string {

@@ -36,7 +36,7 @@ test("a replica counts only when its copy is complete", () => {
   assert.is(
     found({ partitions: [on("a.b", 2, 1, 3)], moving }),
     "the loss of node 2 would lose records of 1 topic (a.b): the replication factor is 1; " +
-      "odradek topics alter --topic 'a\\.b' --replication-factor 3",
+      "`odradek topics alter --topic 'a\\.b' --replication-factor 3`",
   );
 });
 
@@ -48,11 +48,11 @@ test("the command selects all topics only if none would lose replicas", () => {
 
 test("a minimum that requires all replicas", () => {
   const partitions = [on("t", 1, 2)];
-  assert.match(found({ partitions }), /stop writes to 1 topic .*; odradek topics .* 3$/);
+  assert.match(found({ partitions }), /stop writes to 1 topic .*; `odradek topics .* 3`$/);
   assert.match(found({ partitions, way: withBrokers(2) }), "; run three brokers");
   const setting = { name: "min.insync.replicas", value: "3", source: "topic" };
   const topicSettings = new Map([["t", [setting]]]);
-  assert.match(found({ topicSettings }), /--topic t min.insync.replicas=2$/);
+  assert.match(found({ topicSettings }), /--topic t min.insync.replicas=2`$/);
 });
 
 test.run();

@@ -1,6 +1,9 @@
 // Broker configs that differ between brokers, or that disable a guard.
 
+import { brokerDefinition } from "@odradek/metadata/configs/catalogue";
 import { EXEMPT_KEY } from "@odradek/metadata/guards/check";
+import { COMMANDS, quoted } from "../../commands.ts";
+import type { ToldSetting } from "../../diagnosis/facts/facts.ts";
 import type { FindingFields } from "../finding.ts";
 import type { Rule } from "../rule.ts";
 
@@ -39,14 +42,29 @@ export const differentSettings: Rule = ({ brokerSettings }) => {
         subject: name,
         message: `it differs between brokers: ${told.join("; ")}`,
         sinceMs: null,
-        remedy:
-          "use the same value in every configuration file, or set a dynamic config for all " +
-          "brokers: odradek configs alter --broker-defaults KEY=VALUE",
+        remedy: differenceRemedy(name, some),
         files: [...brokerSettings.keys()].map((node) => `config/broker-${node}.json`),
       },
     ];
   });
 };
+
+type BrokerSetting = ToldSetting & { readonly node: string };
+
+/** The override of a broker takes precedence over a cluster-wide value, so it must go first. */
+function differenceRemedy(name: string, settings: readonly BrokerSetting[]): string {
+  const overrides = settings.filter(({ source }) => source === "broker");
+  if (overrides.length > 0) {
+    const commands = overrides.map(({ node }) => quoted(COMMANDS.deleteBrokerConfig(node, name)));
+    return `unless that is intended, remove the override with ${commands.join(" and ")}`;
+  }
+  const inFiles = "use the same value in every configuration file, and restart the changed brokers";
+  const byValue = [...Map.groupBy(settings, ({ value }) => value)];
+  const [[value] = []] = byValue.sort(([, a], [, b]) => b.length - a.length);
+  if (brokerDefinition(name)?.scope !== "both" || !value) return inFiles;
+  const command = quoted(COMMANDS.setClusterConfig(name, value));
+  return `${inFiles}; or set one value for all brokers, such as the most common: ${command}`;
+}
 
 /** An exemption is meant for one change, and is easily forgotten. */
 export const guardExemptions: Rule = ({ brokerSettings }) => {
@@ -60,7 +78,7 @@ export const guardExemptions: Rule = ({ brokerSettings }) => {
     sinceMs: null,
     remedy:
       "remove the key from the configuration files, or run " +
-      `odradek configs alter --broker-defaults --delete-config ${EXEMPT_KEY}`,
+      quoted(COMMANDS.deleteClusterConfig(EXEMPT_KEY)),
     files: nodes.map(({ node }) => `config/broker-${node}.json`),
   }));
 };

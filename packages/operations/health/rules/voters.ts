@@ -50,7 +50,7 @@ export const lostVoters: Rule = (facts) => {
 
 const REMEDY_MOST =
   "restore the original volumes of a majority of the voters; if they are lost, stop all " +
-  "controllers and rebuild the quorum from a survivor with `odradek quorum recover` " +
+  "controllers and rebuild the quorum from a survivor with odradek quorum recover " +
   "(docs/recover/quorum.md)";
 
 const REMEDY_FEW =

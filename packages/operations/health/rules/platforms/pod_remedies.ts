@@ -1,6 +1,7 @@
 // What to do about a node of Kubernetes that does not answer. Ports need no publishing there, and
 // Kubernetes starts what has ended.
 
+import { COMMANDS, quoted } from "../../../commands.ts";
 import type { DeadEnd } from "../../../doctor/visit.ts";
 import type { Kubernetes } from "../../../diagnosis/facts/kubernetes.ts";
 
@@ -35,8 +36,8 @@ export function podRemedy(
     return "check that its pod exists and is ready: kubectl get pods";
   }
   return (
-    `pod ${name} does not exist: if the broker was decommissioned: odradek cluster unregister ` +
-    `${id}; otherwise scale its StatefulSet or node pool back up`
+    `pod ${name} does not exist: if the broker was decommissioned: ` +
+    `${quoted(COMMANDS.unregister(id))}; otherwise scale its StatefulSet or node pool back up`
   );
 }
 
