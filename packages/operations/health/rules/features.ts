@@ -1,7 +1,6 @@
 // Rules about tiering, backups, restores and mirrors. They use the verdicts of each feature's own
 // status command, so the two cannot disagree.
 
-import { shellName } from "@odradek/base/texts/shell_word";
 import { unreadableMessage, unreadableRemedy } from "@odradek/metadata/extensions/messages";
 import { COMMANDS, quoted } from "../../commands.ts";
 import { backupHealth, graceText } from "../../backup/health.ts";
