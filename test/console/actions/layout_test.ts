@@ -72,10 +72,6 @@ test("the pages show the layout, offer no change, and link an outage to its topi
     await user.sees(...texts);
     assert.is(await page.getByRole("button", { name: CHANGES }).count(), 0, path);
   }
-  const api = new ConsoleClient(consoleUrlOf(first.output()));
-  const { obstacles } = await api.call("brokers.planMaintenance", { id: 1, isOn: true });
-  assert.match(obstacles.join(), 'Select "Continue even if');
-  assert.not.match(obstacles.join(), "--force");
   await second.stop();
   await user.sees(/fell out of the ISR of 10 partitions \(orders-0, orders-1, __consumer_offsets/);
   await user.check("outage");
@@ -84,6 +80,10 @@ test("the pages show the layout, offer no change, and link an outage to its topi
   await page.getByRole("link", { name: "10 under-replicated" }).click();
   await user.sees("8 under-replicated");
   assert.equal(await page.locator("tbody .name").allInnerTexts(), ["orders", "__consumer_offsets"]);
+  const api = new ConsoleClient(consoleUrlOf(first.output()));
+  const { obstacles } = await api.call("brokers.planMaintenance", { id: 1, isOn: true });
+  assert.match(obstacles.join(), 'Select "Continue even if');
+  assert.not.match(obstacles.join(), "--force");
   assert.equal(problems, []);
 });
 
