@@ -6,10 +6,11 @@ import { EXEMPT_KEY } from "./check.ts";
 import { PAUSED_TOPICS_KEY } from "./paused_topics.ts";
 import { POLICIES_KEY } from "./policies.ts";
 
-/** Operations write these keys. Users do not edit them. */
+/** Operations write these keys. Users do not edit them, and exports and restores omit them. */
 export const OPERATION_KEYS: readonly string[] = [
   MAINTENANCE_KEY,
   EXTENSION_STATE.balancerMoves.key,
+  EXTENSION_STATE.operations.key,
   PAUSED_TOPICS_KEY,
 ];
 

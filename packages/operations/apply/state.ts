@@ -2,6 +2,7 @@
 
 import type { Acl, QuotaEntity, ScramMechanism } from "@odradek/client";
 import { EXEMPT_KEY } from "@odradek/metadata/guards/check";
+import { OPERATION_KEYS } from "@odradek/metadata/guards/cluster_wide_keys";
 
 /** The top-level keys of a manifest, in the order of an export. */
 export const SECTIONS = [
@@ -139,9 +140,7 @@ export function isOperationalKey(key: string): boolean {
     key === "replica.alter.log.dirs.io.max.bytes.per.second" ||
     key === EXEMPT_KEY ||
     key === "cordoned.log.dirs" ||
-    key === "odradek.balancing.state" ||
-    key === "odradek.operations" ||
-    key === "odradek.maintenance.brokers"
+    OPERATION_KEYS.includes(key)
   );
 }
 

@@ -10,6 +10,7 @@ import type { ScramUserRecord } from "@odradek/metadata/access/scram_users";
 import { brokerDefinition, topicDefinition } from "@odradek/metadata/configs/catalogue";
 import { KRAFT_VERSION } from "@odradek/metadata/features";
 import { isHiddenKey } from "@odradek/metadata/extensions/keys";
+import { OPERATION_KEYS } from "@odradek/metadata/guards/cluster_wide_keys";
 import type { ClientQuotaImage } from "@odradek/metadata/quotas/client_quotas";
 import { AlterClientQuotas } from "@odradek/protocol/messages/alter_client_quotas";
 import { CreateAcls } from "@odradek/protocol/messages/create_acls";
@@ -35,9 +36,8 @@ interface StoredConfigs extends Pick<ConfigChange, "type" | "name"> {
   readonly set: Readonly<Record<string, string>>;
 }
 
-/** These describe the old cluster itself: its name, brokers, moves and backups. */
-const OLD_CLUSTER_KEYS =
-  /^odradek\.(backup|restore|cluster\.name|balancing\.state|maintenance|tiered\.copies)|throttled/;
+/** These describe the old cluster itself: its name, throttles and backups. */
+const OLD_CLUSTER_KEYS = /^odradek\.(backup|restore|cluster\.name|tiered\.copies)|throttled/;
 const SCHEDULE_KEY = "odradek.backup.interval.ms";
 const ITEMS_PER_REQUEST = 500;
 
@@ -100,6 +100,7 @@ async function planBrokerConfigs(cluster: Cluster, source: RestoreSource, warnin
   const isRestorable = (id: string, key: string): boolean =>
     brokerDefinition(key)?.scope === "both" &&
     !OLD_CLUSTER_KEYS.test(key) &&
+    !OPERATION_KEYS.includes(key) &&
     (id === "" || (brokerIds.includes(id) && !inheritedKeys.has(key)));
   const changes = [];
   const skipped: string[] = [];

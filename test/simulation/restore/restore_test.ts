@@ -13,6 +13,7 @@ import { collectFacts } from "@odradek/operations/diagnosis/live";
 import { doctorHops } from "@odradek/operations/doctor/hops";
 import { rulesOf } from "@odradek/operations/health/rules";
 import { executeRestore } from "@odradek/operations/restore/execute";
+import { readIntents } from "@odradek/operations/intent";
 import { planRestore } from "@odradek/operations/restore/plan";
 import type { RestoreRequest } from "@odradek/operations/restore/source";
 import { errorName } from "@odradek/protocol/errors";
@@ -209,6 +210,21 @@ test("a broker with an old id gets its configs, except for those that delete rec
   const entries = unwrap((await target.run(target.admin.describeConfigs([broker]))).get(broker));
   const own = entries.filter((one) => one.source === CONFIG_SOURCES.broker);
   assert.is(own.map(({ name, value }) => `${name}=${value}`).join(), "max.connections.per.ip=777");
+});
+
+test("the unfinished operations of the old cluster are not restored", async () => {
+  const target = await Target.empty();
+  const image = applyRecord(EMPTY_IMAGE, {
+    type: "ConfigRecord",
+    version: 0,
+    resourceType: RESOURCE_TYPES.broker,
+    resourceName: "",
+    name: "odradek.operations",
+    value: "kind=decommission&target=1&run=AAAAAAAQ",
+  });
+  await target.restore({ source: new MemorySource({ [TOPIC]: logOf([0]) }, { image }) });
+  await target.pass(500);
+  assert.equal(await target.run(readIntents(target.context.cluster)), []);
 });
 
 test("AppendCopy rejects batches that would break the log", async () => {
