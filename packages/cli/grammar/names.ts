@@ -75,9 +75,28 @@ export function applyNames(
     command.error(`error: '${names[0]}' cannot be combined with ${given}: use only one of them`);
   }
   if (names.includes("")) command.error(`error: an empty string is not valid as ${usage}`);
+  if (names.length > 1 && !areAdjacent(names, owner)) {
+    const list = names.map((name) => `'${name}'`).join(", ");
+    command.error(
+      `error: the names ${list} are separated by a flag: write names together, and repeat a flag ` +
+        "for each of its values",
+    );
+  }
   const unique = [...new Set(names)];
   if (isApart) owner.setOptionValue("names", unique);
   else for (const name of unique) setFlag(owner, flag, name);
+}
+
+/** In `groups reset-offsets billing --topic orders invoices`, the last word is not a group. */
+function areAdjacent(names: readonly string[], owner: Command): boolean {
+  let root = owner;
+  while (root.parent !== null) root = root.parent;
+  const words = root.args.filter((word) => word !== "--" || names.includes(word));
+  const takesValue = (word?: string) =>
+    owner.options.some((one) => one.required && one.long === word);
+  return words.some(
+    (_, at) => !takesValue(words[at - 1]) && names.every((name, i) => words[at + i] === name),
+  );
 }
 
 /** Acts as if the flag had been typed, so that its parser and its listeners run. */

@@ -21,6 +21,8 @@ const GROUP_FORMS = ["groups", "share-groups", "streams-groups"].flatMap((noun) 
     "list --state Stable": "--list --state Stable",
     "describe a b --members": "--describe --group a --group b --members",
     "describe --state a": "--describe --group a --state",
+    "describe --state a b": "--describe --group a --group b --state",
+    "delete --json a -- -b": "--delete --group a --group -b --json",
     "describe --all-groups": "--describe --all-groups",
     "delete a b a": "--delete --group a --group b",
     [`reset-offsets a ${topic} ${RESET}`]: `--reset-offsets --group a ${topic} ${RESET}`,
@@ -137,6 +139,18 @@ test("wrong usage gets one line with the remedy, and runs nothing", async () => 
     assert.equal([await run(args, terminal), terminal.output], [1, ""], line);
     assert.is(terminal.remarks.length, 1, line);
     assert.match(terminal.remarks[0] ?? "", message);
+  }
+});
+
+test("a second value of a flag does not become another name", async () => {
+  for (const line of [
+    "groups reset-offsets g --topic a b --to-latest --execute",
+    "groups reset-offsets a --topic a b --to-latest --execute",
+    "topics create t --config a=1 b=2",
+    "topics delete a --if-exists true",
+  ]) {
+    const outcome = await parseCommandLine(line.split(" ")).then(JSON.stringify, String);
+    assert.match(outcome, "are separated by a flag", line);
   }
 });
 
