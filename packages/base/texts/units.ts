@@ -54,6 +54,10 @@ export function withoutUnit(key: string, text: string): string {
   if (quantity === undefined) return text;
   if (/^\s*-?\d+\s*$/.test(text)) return text.trim();
   const value = parseQuantity(quantity, text);
+  // A retention of `3m` that is meant as months would delete nearly everything.
+  if (/retention\.ms$/.test(key) && /^\s*[\d.]+\s*m\s*$/.test(text)) {
+    throw new Error(`Ambiguous ${key} "${text}": write min for minutes, and months as d`);
+  }
   if (value !== undefined) return `${value}`;
   throw new Error(`Invalid ${key} "${text}": expected a number with ${UNIT_NAMES[quantity]}`);
 }

@@ -57,6 +57,11 @@ test("config values take the unit of their key, and all others stay as they are"
   ] as const) {
     assert.is(configValue(key, text), expected);
   }
+  assert.is(configValue("segment.ms", "3m"), "180000");
+  assert.is(configValue("retention.ms", "3min"), "180000");
+  for (const key of ["retention.ms", "local.retention.ms", "odradek.backup.retention.ms"]) {
+    assert.throws(() => configValue(key, "3m"), /write min for minutes/, key);
+  }
   assert.throws(() => configValue("segment.bytes", "7d"), /expected a number with B, KiB/);
 });
 

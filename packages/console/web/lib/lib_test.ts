@@ -52,9 +52,12 @@ test("sizes and durations have the largest fitting unit", () => {
 });
 
 test("units convert exactly in both directions, and an unknown one is rejected", async () => {
-  const texts = ["1.5h", "2 weeks", " -1 ", "5m"].map((text) => withoutUnit("retention.ms", text));
+  const texts = ["1.5h", "2 weeks", " -1 ", "5min"].map((text) =>
+    withoutUnit("retention.ms", text),
+  );
   assert.equal(texts, ["5400000", "1209600000", "-1", "300000"]);
   assert.is(withoutUnit("retention.ms", "1 d 12h"), "129600000");
+  assert.throws(() => withoutUnit("retention.ms", "3m"), /write min for minutes/);
   assert.is(withoutUnit("segment.bytes", "5m"), "5242880");
   assert.is(withoutUnit("compression.type", "5m"), "5m");
   for (const text of ["", "1.5", "1M", "1 GiB", "-1d", "1,000", "1h 30"]) {

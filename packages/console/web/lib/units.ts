@@ -37,6 +37,10 @@ export function withoutUnit(key: string, text: string): string {
   if (quantity === undefined) return text;
   if (isRetention(key) && /^\s*(unlimited|infinite|forever)\s*$/i.test(text)) return "-1";
   if (/^\s*-?\d+\s*$/.test(text)) return bareNumber(key, quantity, text.trim());
+  // A retention of `3m` that is meant as months would delete nearly everything.
+  if (/retention\.ms$/.test(key) && /^\s*[\d.]+\s*m\s*$/.test(text)) {
+    throw new Error(`Ambiguous ${key} "${text}": write min for minutes, and months as d`);
+  }
   const terms = text.split(/(?<=[a-z])\s*(?=\d)/i);
   return `${terms.reduce((sum, term) => sum + termValue(key, quantity, term), 0n)}`;
 }
