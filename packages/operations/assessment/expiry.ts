@@ -55,8 +55,8 @@ function expiryText({ expired, segments }: RecordCount, records: string, cutoffM
   const when =
     keptTimestamp < 0
       ? "until the partition exceeds the limit even without that segment"
-      : "until the newest record of the segment expires: in " +
-        `${exactDuration(Math.ceil(keptTimestamp - cutoffMs))}, or later if it gets more records`;
+      : "until the newest record of their segment expires: in " +
+        `${exactDuration(Math.ceil(keptTimestamp - cutoffMs))} at the earliest`;
   const rest = `about ${recordsText(expired - deleted)} beyond the limit`;
   return `${first}. ${rule}, so it keeps ${rest} ${when}`;
 }

@@ -20,7 +20,7 @@ export interface SegmentExpiry {
   /** The records that the next check deletes. */
   readonly deleted: number;
   readonly checkIntervalMs: number;
-  /** The newest timestamp in a segment that keeps records which exceed the limit; or -1. */
+  /** The newest timestamp in the first segment to expire of those that exceed the limit; or -1. */
   readonly keptTimestamp: number;
 }
 
@@ -83,10 +83,11 @@ export async function countRecords(
 
 function sumOf(a?: SegmentExpiry, b?: SegmentExpiry): SegmentExpiry | undefined {
   if (a === undefined || b === undefined) return undefined;
+  const timestamps = [a.keptTimestamp, b.keptTimestamp].filter((one) => one >= 0);
   return {
     deleted: a.deleted + b.deleted,
     checkIntervalMs: Math.max(a.checkIntervalMs, b.checkIntervalMs),
-    keptTimestamp: Math.max(a.keptTimestamp, b.keptTimestamp),
+    keptTimestamp: timestamps.length === 0 ? -1 : Math.min(...timestamps),
   };
 }
 

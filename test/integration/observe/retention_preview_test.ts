@@ -100,8 +100,13 @@ test("the preview says when the records of a segment that stays will expire", as
   }
   const preview = (ms: number) =>
     previewOf(cluster, { type: "topic", name: "t", set: { "retention.ms": `${ms}` } });
-  assert.match(await preview(10 * HOUR_MS), /none of 3 .* about 2 records .* expires: in 6 h,/);
+  assert.match(await preview(10 * HOUR_MS), /none of 3 .* about 2 records .* expires: in 6 h /);
   assert.match(await preview(7), /=7 \(7 ms\), about 3 of 3 .* within 5 min$/);
+  for (const hours of [30, 9]) {
+    const timestamp = Date.now() - hours * HOUR_MS;
+    await producer.send({ topic: "t", partition: 1, timestamp, value: "" });
+  }
+  assert.match(await preview(10 * HOUR_MS), /about 3 records .* in (1 h|59 min|60 min)/);
 });
 
 test.run();
