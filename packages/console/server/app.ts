@@ -257,7 +257,10 @@ class ConsoleApp implements HttpApp {
     const key =
       route.change && (route.idempotencyKey?.(input) ?? request.header("idempotency-key"));
     if (key === undefined) return await run();
-    const ageMs = Number(request.header("odradek-attempt-age-ms") ?? 0);
+    // A load balancer may send a repeat to another node, which knows as little as after a restart.
+    const own = `${this.#context.nodeId}`;
+    const isOwn = (request.header("odradek-attempt-node") ?? own) === own;
+    const ageMs = isOwn ? Number(request.header("odradek-attempt-age-ms") ?? 0) : Infinity;
     const { signal } = request;
     return await this.#runOnce.run(
       { user: signIn.user, key, content: [call, input], ageMs, signal },

@@ -1,4 +1,4 @@
-// Tests the limit on requests in flight of a console without authentication.
+// Tests a console without authentication: its limit on requests in flight, and repeated changes.
 
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { connect } from "@odradek/client";
@@ -14,25 +14,32 @@ const HEADERS = new Map([
   ["content-type", "application/json"],
 ]);
 
-/** Sends requests that stay in flight, and returns how many of them get status 429. */
-async function rejectedOf(count: number): Promise<number> {
-  const clock = new SimulatedClock();
+function consoleOfNode1(clock: SimulatedClock) {
   const context = {
     clock,
+    nodeId: 1,
+    logger: {},
     address: { port: 1 },
     access: {
       mechanisms: [],
       identify: () => Promise.resolve({ principal: { type: "User", name: "ANONYMOUS" } }),
       authenticate: () => Promise.resolve({ type: "User", name: "ANONYMOUS" }),
-      denyingAcl: () => undefined,
       hasHostRules: () => false,
+      allowsAll: () => false,
+      allows: () => false,
     },
     registryFetch: () => undefined,
     // No request gets as far as connecting.
     connect: () => connect("127.0.0.1:1"),
   } as unknown as AppContext;
-  const options = { isReadOnly: true, isLoopback: true, allowedHosts: [], connectionFlags: [] };
-  const app = createConsole(context, options);
+  const options = { isReadOnly: false, isLoopback: true, allowedHosts: [], connectionFlags: [] };
+  return createConsole(context, options);
+}
+
+/** Sends requests that stay in flight, and returns how many of them get status 429. */
+async function rejectedOf(count: number): Promise<number> {
+  const clock = new SimulatedClock();
+  const app = consoleOfNode1(clock);
   const request = {
     method: "POST",
     segments: ["api", "overview.summary"],
@@ -59,6 +66,34 @@ test("ten anonymous users can wait for the seven panels of the overview", async 
 
 test("anonymous requests have a limit too", async () => {
   assert.is(await rejectedOf(400), 16);
+});
+
+test("a change is not repeated on another node, which cannot know whether it has run", async () => {
+  const clock = new SimulatedClock();
+  const app = consoleOfNode1(clock);
+  await clock.runUntil(1000);
+  const statusAfter = async (firstNode: string): Promise<number> => {
+    const headers = new Map([
+      ...HEADERS,
+      ["idempotency-key", `first sent to ${firstNode}`],
+      ["odradek-attempt-age-ms", "5"],
+      ["odradek-attempt-node", firstNode],
+    ]);
+    const request = {
+      method: "POST",
+      segments: ["api", "tasks.dismiss"],
+      clientAddress: "127.0.0.1",
+      signal: new AbortController().signal,
+      header: (name: string) => headers.get(name),
+      json: async () => ({ id: "none" }),
+    } as unknown as HttpRequest;
+    const outcome = await Promise.resolve(app.handle(request)).catch((error: HttpError) => error);
+    assert.ok(outcome.status, `${(outcome as Error).stack}`);
+    return outcome.status;
+  };
+  const statuses = [await statusAfter("1"), await statusAfter("2")];
+  await app.close();
+  assert.equal(statuses, [200, 409]);
 });
 
 test.run();

@@ -25,7 +25,7 @@ interface Attempt {
 
 const ATTEMPTS_MAX = 10_000;
 const FORGOTTEN =
-  "The first attempt may have run, but the console has restarted or no longer has its result. " +
+  "The first attempt may have run, but this node has restarted or does not have its result. " +
   "Check the cluster before you confirm again";
 
 export class RunOnce {

@@ -81,7 +81,7 @@ const MAY_HAVE_RUN =
 export async function post(name: string, input: unknown, signal?: AbortSignal): Promise<unknown> {
   const view = session.value;
   const isChange = view?.user != null && view.changeRoutes.includes(name);
-  const once = isChange ? idempotencyHeaders(name, input) : {};
+  const once = isChange ? idempotencyHeaders(name, input, view.nodeId) : {};
   // The node rejects the call if another tab has since signed in as another user.
   const user = view?.user?.toWellFormed();
   const headers = {

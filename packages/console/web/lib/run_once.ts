@@ -4,22 +4,31 @@
 interface Attempt {
   readonly content: string;
   readonly key: string;
+  readonly nodeId: number;
   /** Epoch ms. A monotonic clock stands still while the computer is suspended. */
   readonly sentAtMs: number;
 }
 
 let unanswered: Attempt | undefined;
 
-/** Call `forgetUnanswered` when the node has responded. */
-export function idempotencyHeaders(name: string, input: unknown): Record<string, string> {
+/** `nodeId` serves the page. Call `forgetUnanswered` when the node has responded. */
+export function idempotencyHeaders(
+  name: string,
+  input: unknown,
+  nodeId: number,
+): Record<string, string> {
   const content = JSON.stringify([name, input]);
   if (unanswered?.content === content) {
     const ageMs = Math.max(1, Date.now() - unanswered.sentAtMs);
-    return { "idempotency-key": unanswered.key, "odradek-attempt-age-ms": `${ageMs}` };
+    return {
+      "idempotency-key": unanswered.key,
+      "odradek-attempt-age-ms": `${ageMs}`,
+      "odradek-attempt-node": `${unanswered.nodeId}`,
+    };
   }
   // `crypto.randomUUID` is missing without HTTPS.
   const key = crypto.getRandomValues(new Uint32Array(4)).join("-");
-  unanswered = { content, key, sentAtMs: Date.now() };
+  unanswered = { content, key, nodeId, sentAtMs: Date.now() };
   return { "idempotency-key": key };
 }
 
