@@ -228,7 +228,7 @@ function checkPage(path: string, code: string): string[] {
   const problems = MARKUP.test(code) ? [`${path}: turns a string into markup or code`] : [];
   for (const [, target = ""] of code.matchAll(/^import (?!type )[^"]*"([^"]+)"/gm)) {
     const isInside = target.startsWith(".") && posix.join(path, "..", target).startsWith(PAGE);
-    if (!isInside && !target.startsWith("preact")) {
+    if (!isInside && !target.startsWith("preact") && target !== "@odradek/base/texts/units") {
       problems.push(`${path}: a browser cannot load ${target}; use \`import type\``);
     }
   }

@@ -116,6 +116,7 @@ async function bundlePage(outdir: string): Promise<void> {
     minify: true,
     format: "esm",
     loader: { ".svg": "copy" },
+    conditions: ["odradek"],
     external: ["preact"],
     logLevel: "warning",
   });

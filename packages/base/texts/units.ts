@@ -1,4 +1,5 @@
-// Converts durations and sizes such as `7d` or `1.5 GiB` to the numbers that Kafka expects.
+// Converts durations and sizes such as `7d` or `1.5 GiB` to the numbers that Kafka expects. The
+// console's page loads this file too, so it must import nothing.
 
 export type Dimension = "ms" | "bytes";
 
@@ -59,7 +60,9 @@ export function withoutUnit(key: string, text: string): string {
     throw new Error(`Ambiguous ${key} "${text}": write min for minutes, and months as d`);
   }
   if (value !== undefined) return `${value}`;
-  throw new Error(`Invalid ${key} "${text}": expected a number with ${UNIT_NAMES[quantity]}`);
+  const unlimited = /^(log\.)?retention\./.test(key) ? ", or -1 for no limit" : "";
+  const expected = UNIT_NAMES[quantity] + unlimited;
+  throw new Error(`Invalid ${key} "${text}": expected a number with ${expected}`);
 }
 
 /** The value in the largest unit that represents it exactly. */

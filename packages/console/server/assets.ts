@@ -30,6 +30,8 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   ".svg": "image/svg+xml",
 };
 const LIBRARIES = { "preact": "/assets/preact.js", "preact/hooks": "/assets/hooks.js" };
+/** The modules of other packages that the page imports. They must import nothing themselves. */
+const SHARED = { "@odradek/base/texts/units": "/assets/base/units.ts" };
 
 /** `basePath` precedes every URL in the page. */
 export async function loadAssets(basePath = ""): Promise<WebAssets> {
@@ -43,11 +45,13 @@ export async function loadAssets(basePath = ""): Promise<WebAssets> {
     const text = path.endsWith(".ts") ? stripTypeScriptTypes(source) : source;
     files.set(`/assets/${path}`, assetOf(text, contentType));
   }
-  for (const [name, path] of Object.entries(LIBRARIES)) {
+  const mapped = Object.entries({ ...LIBRARIES, ...(here.endsWith(".ts") && SHARED) });
+  for (const [name, path] of mapped) {
     const source = await readFile(new URL(import.meta.resolve(name)), "utf8");
-    files.set(path, assetOf(source.replace(/\/\/# sourceMappingURL=.*/, ""), JAVASCRIPT));
+    const text = path.endsWith(".ts") ? stripTypeScriptTypes(source) : source;
+    files.set(path, assetOf(text.replace(/\/\/# sourceMappingURL=.*/, ""), JAVASCRIPT));
   }
-  const imports = Object.entries(LIBRARIES).map(([name, path]) => [name, basePath + path]);
+  const imports = mapped.map(([name, path]) => [name, basePath + path]);
   const importMap = JSON.stringify({ imports: Object.fromEntries(imports) });
   const modules = [...files].flatMap(([path, one]) => (one.contentType === JAVASCRIPT ? path : []));
   const html = pageHtml({ basePath, importMap, entry: `/assets/main${extname(here)}`, modules });

@@ -26,8 +26,6 @@ interface AssessedFormOptions {
   readonly fields?: ComponentChild;
   readonly submitText: string;
   readonly isDangerous?: boolean;
-  /** Whether `fields` already has a confirmation. */
-  readonly hasConfirmation?: boolean;
   /** A change that does not depend on the fields is assessed when the dialog opens. */
   readonly change: Change | ((values: FormValues) => Change);
   /** Warnings about the entered content, which the assessment does not receive. */
@@ -41,19 +39,19 @@ const CHANGED = "The cluster has changed since the preview: review the change, a
 /** `key` identifies the change, so that a confirmation does not carry over to an edited form. */
 type Shown = OutputOf<"changes.plan"> & { readonly key: string };
 
-function assessmentView(shown: Shown, hasConfirmation = false): ComponentChild {
+function assessmentView(shown: Shown): ComponentChild {
   const { key, inherited, warnings, missingPermissions } = shown;
   const box = input({ key: `${key} ${shown.basis}`, type: "checkbox", name: "isConfirmed" });
   return [
     inherited.map((one) => p("", `The new value of ${one.key} is ${one.value || "empty"}.`)),
     missingPermissions.map((text) => notice("error", text)),
     warnings.map((text) => notice("warning", `${text.charAt(0).toUpperCase()}${text.slice(1)}.`)),
-    warnings.length > 0 && !hasConfirmation && label("check", box, "Proceed anyway"),
+    warnings.length > 0 && label("check", box, "Proceed anyway"),
   ];
 }
 
 function AssessedDialog(options: AssessedFormOptions): VNode {
-  const { title, description, fields, change, hasConfirmation } = options;
+  const { title, description, fields, change } = options;
   const [controller] = useState(() => new AbortController());
   const [shown, setShown] = useState<Shown>();
   const [isLoading, setLoading] = useState(typeof change !== "function");
@@ -77,7 +75,7 @@ function AssessedDialog(options: AssessedFormOptions): VNode {
     const cautions = (await options.cautions?.(values)) ?? [];
     const hasWarned =
       shown?.key === JSON.stringify([proposed, cautions]) && shown.warnings.length > 0;
-    if (hasWarned && hasConfirmation !== true && !values.isChecked("isConfirmed")) {
+    if (hasWarned && !values.isChecked("isConfirmed")) {
       throw new Error('Select "Proceed anyway" to make this change');
     }
     // After a lost response, the assessment would see the effect of the first attempt.
@@ -99,7 +97,7 @@ function AssessedDialog(options: AssessedFormOptions): VNode {
     description && p("muted", description),
     fields,
     isLoading && loading("Assessing the change"),
-    shown && assessmentView(shown, hasConfirmation),
+    shown && assessmentView(shown),
     error && errorNotice(error),
   );
   const isDangerous = options.isDangerous || Boolean(shown?.warnings.length);

@@ -1,10 +1,11 @@
 // The configuration of a topic or a broker.
 
+import { quantityOf } from "@odradek/base/texts/units";
 import type { VNode } from "preact";
 import { call, type OutputOf, useQuery } from "../lib/api.ts";
 import { div, h, span } from "../lib/dom.ts";
 import { bytes, duration } from "../lib/format.ts";
-import { quantityOf, withoutUnit } from "../lib/units.ts";
+import { withoutUnit } from "../lib/units.ts";
 import { showAssessedForm } from "./assessed_dialog.ts";
 import { action, badge, clipped, muted } from "./basics.ts";
 import type { FormValues } from "./dialog.ts";
