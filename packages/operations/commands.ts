@@ -1,7 +1,7 @@
 // The commands that messages tell a user to run. A message encloses such a command in backticks,
 // by which the console finds it to add its connection flags. A test runs every entry of the table.
 
-import { shellWord } from "@odradek/base/texts/shell_word";
+import { nameWords, shellWord } from "@odradek/base/texts/shell_word";
 import type { TopicPartition } from "@odradek/client";
 
 export type CommandWords = readonly (string | number)[];
@@ -16,11 +16,6 @@ export interface CommandAcl {
   readonly principal: string;
   readonly operation: string;
   readonly resource: CommandResource;
-}
-
-/** A name as an argument, unless it would be read as a flag. Then `flag` gets `value`. */
-export function nameWords(flag: string, name: string, value = name): string[] {
-  return name.startsWith("-") || name === "" ? [`${flag}=${value}`] : [name];
 }
 
 function resourceWords({ type, name = "" }: CommandResource): string[] {

@@ -11,11 +11,16 @@ export function shellWord(word: string): string {
 }
 
 /**
- * A positional name of an `odradek` command. A name that the command would read as a flag follows
- * `flag` instead.
+ * A positional name of an `odradek` command. If the command would read it as a flag, `flag` gets
+ * `value` instead.
  */
+export function nameWords(flag: string, name: string, value = name): string[] {
+  return /^[^-]/.test(name) ? [name] : [`${flag}=${value}`];
+}
+
+/** As `nameWords`, but quoted. */
 export function shellName(flag: string, name: string): string {
-  return /^[^-]/.test(name) ? shellWord(name) : `${flag} ${shellWord(name)}`;
+  return nameWords(flag, name).map(shellWord).join(" ");
 }
 
 function octalBytes(character: string): string {

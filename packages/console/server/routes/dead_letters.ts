@@ -2,9 +2,9 @@
 
 import { hash } from "node:crypto";
 import type { Cluster } from "@odradek/client";
+import { nameWords } from "@odradek/base/texts/shell_word";
 import { permissionObstacles } from "@odradek/operations/assessment/permissions";
 import { type Assumptions, readTopicIds } from "@odradek/operations/assumptions";
-import { nameWords } from "@odradek/operations/commands";
 import { type Letter, skippedCallbacksText } from "@odradek/operations/dead_letters/letter";
 import { resendChosen } from "@odradek/operations/dead_letters/resend";
 import { ResendBatches } from "@odradek/operations/dead_letters/resend_batch";

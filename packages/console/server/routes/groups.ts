@@ -1,8 +1,8 @@
 // Lists, describes and deletes groups of all four types.
 
+import { nameWords } from "@odradek/base/texts/shell_word";
 import { type Admin, type ListedGroup, unwrap } from "@odradek/client";
 import { HttpError } from "@odradek/http";
-import { nameWords } from "@odradek/operations/commands";
 import { executeGroupDeletion, planGroupDeletion } from "@odradek/operations/groups/deletion";
 import { fetchRecordTimes } from "@odradek/operations/groups/fetch_times";
 import {

@@ -1,9 +1,9 @@
 // Previews an offset reset. The offsets in the preview are the ones that are committed.
 
 import { keyOf } from "@odradek/base";
+import { nameWords } from "@odradek/base/texts/shell_word";
 import { HttpError } from "@odradek/http";
 import { permissionObstacles } from "@odradek/operations/assessment/permissions";
-import { nameWords } from "@odradek/operations/commands";
 import { executeReset, plannedReset, recheckReset } from "@odradek/operations/groups/execute_reset";
 import { kindOf, withUncommitted } from "@odradek/operations/groups/kinds";
 import type { GroupPosition } from "@odradek/operations/groups/lag";

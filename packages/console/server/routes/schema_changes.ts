@@ -1,10 +1,10 @@
 // Previews a new schema version or compatibility level. The registry authorizes and audits both.
 
+import { nameWords } from "@odradek/base/texts/shell_word";
 import { HttpError } from "@odradek/http";
 import { permissionObstacles } from "@odradek/operations/assessment/permissions";
 import { assessCompatibility, assessNewVersion } from "@odradek/operations/assessment/schemas";
 import type { RegistrySchema } from "@odradek/serdes";
-import { nameWords } from "@odradek/operations/commands";
 import { integer, list, name, object, oneOf, optional, type ParsedBy, text } from "../input.ts";
 import type { PreparedTask } from "../plans.ts";
 import { commandLine, type RouteContext, route } from "../route.ts";

@@ -1,11 +1,11 @@
 // Lists, describes, creates, grows and deletes topics.
 
+import { nameWords } from "@odradek/base/texts/shell_word";
 import { type PartitionView, type TopicView, unwrap } from "@odradek/client";
 import { HttpError } from "@odradek/http";
 import { isStateTopic } from "@odradek/metadata/guards/state_topics";
 import { ifAvailable } from "@odradek/operations/assessment/reads";
 import { readTopicConfigs } from "@odradek/operations/assessment/records";
-import { nameWords } from "@odradek/operations/commands";
 import { PartitionLookup } from "@odradek/operations/partition_lookup";
 import { readBounds } from "@odradek/operations/records/browse";
 import { type Unknown, unresponsiveIds } from "@odradek/operations/snapshot/unknown";
