@@ -117,7 +117,7 @@ test("a read-only console rejects every change before it reaches a broker", asyn
   try {
     const client = new ConsoleClient(`http://127.0.0.1:${served.address.port}`);
     const verbs = "list|describe|explain|plan\\w*|browse|tail|get|export";
-    const views = "partitions|replicas|offsets|retention|instances|metrics|queue";
+    const views = "partitions|replicas|offsets|retention|instances|metrics|queue|operations|ofTopic";
     const isRead = new RegExp(`\\.(${verbs}|${views})$|^overview`);
     for (const [name, route] of Object.entries(ROUTES)) {
       assert.is(route.change === undefined, isRead.test(name), `${name} is marked correctly`);
