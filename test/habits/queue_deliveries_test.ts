@@ -93,9 +93,15 @@ test("a worker whose handlers all fail does not block the healthy workers", () =
     const set = { "share.partition.max.record.locks": "120" };
     await stage.scenario.operator.admin.alterConfigs([{ type: "group", name: GROUP, set }]);
     await stage.write(150);
-    worker(stage, () => failIf(true), { concurrency: 10 });
+    let isFailing = true;
+    worker(stage, () => failIf(isFailing), { concurrency: 10 });
     await stage.scenario.sleep(3000);
     worker(stage, () => undefined, { concurrency: 50 });
+    // Each retry can go to the failing worker again, so a few jobs wait for minutes.
+    await stage.scenario.sleep(120_000);
+    assert.ok(stage.missing.length <= 5, `${stage.missing}`);
+    isFailing = false;
+    await stage.scenario.sleep(120_000);
     await stage.untilDone();
   }));
 
