@@ -271,7 +271,7 @@ scenario("a shorter retention at the new primary needs a flag", {}, async (a, b)
   await b.produce("d");
   await b.configure({ "retention.ms": "15000" });
   await b.pass(500);
-  await assertFails(b.reverse(a), /expire. Use --allow-data-loss/);
+  await assertFails(b.reverse(a), / expire .*\. Use --allow-data-loss/);
 });
 
 test.run();
