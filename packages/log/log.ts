@@ -31,7 +31,7 @@ import {
   removeExpired,
   removeFirst,
 } from "./removal.ts";
-import type { RetentionDeletion, RetentionLimits, RetentionPreview } from "./retention.ts";
+import type { RetentionDeletion, RetentionPreview, RetentionQuery } from "./retention.ts";
 import { roll } from "./rolling.ts";
 import { ClosedSegment } from "./scrub/closed_segment.ts";
 import { type Ahead, isOverdue, mustRoll } from "./segments/roll.ts";
@@ -362,8 +362,8 @@ export class PartitionLog {
   }
 
   /** Undefined for a tiered log and one without timestamps, whose retention needs I/O. */
-  previewRetention(limits: RetentionLimits, highWatermark: number): RetentionPreview | undefined {
-    return previewRetention(this.#core, limits, highWatermark);
+  previewRetention(query: RetentionQuery, highWatermark: number): RetentionPreview | undefined {
+    return previewRetention(this.#core, query, highWatermark);
   }
 
   /** Applies retention, which may roll the log. Nothing may be appended until it resolves. */

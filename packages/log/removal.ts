@@ -7,8 +7,8 @@ import {
   expiredSegments,
   expiryReason,
   type RetentionDeletion,
-  type RetentionLimits,
   type RetentionPreview,
+  type RetentionQuery,
   type RetentionTerms,
 } from "./retention.ts";
 import { roll } from "./rolling.ts";
@@ -32,12 +32,13 @@ export function expired(
 /** As `PartitionLog.previewRetention`. */
 export function previewRetention(
   core: LogCore,
-  limits: RetentionLimits,
+  { delayMs, ...limits }: RetentionQuery,
   highWatermark: number,
 ): RetentionPreview | undefined {
   const { segments } = core;
   if (core.tier !== undefined || segments.some(isUntimed)) return undefined;
-  const terms = { ...termsOf(NO_TIMES, core, highWatermark), limits };
+  const current = termsOf(NO_TIMES, core, highWatermark);
+  const terms = { ...current, limits, now: current.now + delayMs };
   const kept = segments[expiredSegments(segments, terms).length];
   return {
     startOffset: Math.max(core.logStartOffset, kept?.baseOffset ?? core.endOffset),

@@ -32,6 +32,12 @@ export interface RetentionDeletion {
   readonly lastOffset: number;
 }
 
+/** A pass of retention that has not run. */
+export interface RetentionQuery extends RetentionLimits {
+  /** The time from now until the pass. */
+  readonly delayMs: number;
+}
+
 /** The first segment that a pass of retention would keep. */
 export interface RetentionPreview {
   readonly startOffset: number;

@@ -226,7 +226,9 @@ test("a user without ACLs can read and change nothing", async ({ url, admin, clu
     "the ACL applies",
     async () => (await guest.post("records.browse", search)).status === 200,
   );
-  assert.is((await guest.post("records.produce", CALLS["records.produce"][0])).status, 403);
+  const denied = await guest.post("records.produce", CALLS["records.produce"][0]);
+  assert.is(denied.status, 403);
+  assert.match(denied.body.toString(), `You lack the Write permission on topic ${topic}`);
 });
 
 test("shared readings never reach a user who may not see all of them", async ({ url, admin }) => {

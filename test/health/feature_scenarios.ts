@@ -112,6 +112,12 @@ export const FEATURE_SCENARIOS: readonly HealthScenario[] = [
     expected: { "cleanup-disabled": /retention and compaction are off/ },
   },
   {
+    name: "a message size limit that is meant as megabytes",
+    cluster: { nodes: 1, config: ["message.max.bytes=10"] },
+    plant: ({ nodes }) => nodes.startAll(),
+    expected: { "tiny-message-limit": /message\.max\.bytes=10, in bytes/ },
+  },
+  {
     name: "broken features",
     runsInCi: true,
     cluster: { nodes: 1 },

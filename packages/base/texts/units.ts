@@ -49,8 +49,18 @@ export function parseQuantity(quantity: Dimension, text: string): bigint | undef
   return sum;
 }
 
+export function isRetention(key: string): boolean {
+  return /^(log\.)?retention\./.test(key);
+}
+
+/** Whether the text is a word for a retention of -1. */
+export function isUnlimited(key: string, text: string): boolean {
+  return isRetention(key) && /^\s*(unlimited|infinite|forever)\s*$/i.test(text);
+}
+
 /** The value of `key` without a unit. Throws if a duration or size is invalid. */
 export function withoutUnit(key: string, text: string): string {
+  if (isUnlimited(key, text)) return "-1";
   const quantity = quantityOf(key);
   if (quantity === undefined) return text;
   if (/^\s*-?\d+\s*$/.test(text)) return text.trim();
@@ -60,7 +70,7 @@ export function withoutUnit(key: string, text: string): string {
     throw new Error(`Ambiguous ${key} "${text}": write min for minutes, and months as d`);
   }
   if (value !== undefined) return `${value}`;
-  const unlimited = /^(log\.)?retention\./.test(key) ? ", or -1 for no limit" : "";
+  const unlimited = isRetention(key) ? ", or -1 for no limit" : "";
   const expected = UNIT_NAMES[quantity] + unlimited;
   throw new Error(`Invalid ${key} "${text}": expected a number with ${expected}`);
 }

@@ -1,6 +1,7 @@
 // The group coordinator: its topic, state machine and settings.
 
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { SIZE_LIMIT_MIN } from "@odradek/metadata/guards/state_topics";
 import { OFFSETS_TOPIC } from "../cluster/internal_topics/definitions.ts";
 import type { CoordinatorKind } from "../coordinators/kinds.ts";
 import type { CoordinatorSettings } from "../coordinators/runtime/settings.ts";
@@ -52,7 +53,7 @@ export function groupSettings(config: ResolvedConfig): CoordinatorSettings<Group
       metadataLengthMax: config.value("offset.metadata.max.bytes"),
       retentionMs,
       retentionMsMax: config.isSet("offsets.retention.minutes") ? retentionMs : RETENTION_MS_MAX,
-      batchBytesMax: config.value("message.max.bytes"),
+      batchBytesMax: Math.max(SIZE_LIMIT_MIN, config.value("message.max.bytes")),
       consumer: consumerGroupSettings(config),
       share: shareGroupSettings(config),
       streams: streamsGroupSettings(config),

@@ -5,7 +5,7 @@
 import type { Lease, NodeId, PartitionRef, Uuid } from "@odradek/base";
 import type { Eventual, Later } from "@odradek/base/async/pending";
 import type { AbortedTransaction, EpochEnd, ProducerState } from "@odradek/log";
-import type { RetentionLimits, RetentionPreview } from "@odradek/log/retention";
+import type { RetentionPreview, RetentionQuery } from "@odradek/log/retention";
 import type { DirectoryPreference } from "../directories/log_directories.ts";
 import type { CallOutcome, Refused } from "../calls/refused.ts";
 import type { TieringStatus } from "../replica/tiering.ts";
@@ -175,7 +175,7 @@ export interface ProducersAnswer {
 export interface LocateCall extends PartitionRef {
   readonly withLogEnd?: boolean | undefined;
   /** Requests a preview of retention with these limits. */
-  readonly retention?: RetentionLimits | undefined;
+  readonly retention?: RetentionQuery | undefined;
 }
 
 /** `logEnd` of the protocol describes the fields. */

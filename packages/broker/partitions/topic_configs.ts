@@ -11,7 +11,7 @@ import {
   type TopicTiering,
 } from "@odradek/metadata";
 import { type ResolvedConfig, type TopicConfig, topicConfig } from "@odradek/metadata/configs/mod";
-import { SHARE_STATE_TOPIC } from "../cluster/internal_topics/definitions.ts";
+import { safeDefaults } from "@odradek/metadata/guards/state_topics";
 import type { ConversionMemory } from "../replica/batches/conversion_memory.ts";
 
 /** What the node's memory plan has for the offset maps of all compactions together. */
@@ -86,10 +86,9 @@ export class TopicConfigs {
     }
     const known = this.#topics.get(overrides);
     if (known !== undefined) return known;
-    let made = topicConfig(overrides, node);
-    // The node's log.retention.bytes would delete snapshots of share partitions that are in use.
-    const isPruned = topic === SHARE_STATE_TOPIC.name && overrides !== NO_OVERRIDES;
-    if (isPruned && !overrides.has("retention.bytes")) made = { ...made, retentionBytes: -1 };
+    // All topics without overrides share one entry of the cache.
+    const defaults = overrides === NO_OVERRIDES ? [] : safeDefaults(topic, node);
+    const made = topicConfig(new Map([...defaults, ...overrides]), node);
     this.#warnIfUnreachable(`max.message.bytes of topic ${topic}`, made.messageBytesMax);
     this.#topics.set(overrides, made);
     this.#tierings.set(made, tieringOf(overrides, node));

@@ -38,13 +38,14 @@ export function describeLogDirsEndpoint(
       if (!services.hooks.authorize(context, "Describe", CLUSTER)) {
         throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
       }
+      const hasPreview = request.topics?.some(({ retention }) => retention);
+      const checkMs = hasPreview ? services.config.value("log.retention.check.interval.ms") : 0;
       const results = await describeLogDirs(services, request, {
         context,
         withLogEnd: request.includeLogEnds,
         tieringOf: (replica) => (request.includeTiering ? tieringDraft(replica, services) : null),
+        checkMs,
       });
-      const hasPreview = request.topics?.some(({ retention }) => retention);
-      const checkMs = hasPreview ? services.config.value("log.retention.check.interval.ms") : 0;
       const response = { errorCode: errors.NONE.code, results, retentionCheckMs: BigInt(checkMs) };
       if (!request.includeTiering) return response;
       const prefixes = [...sweepLedger(services.image()).values()].flat();
@@ -57,20 +58,22 @@ export function describeLogDirsEndpoint(
 interface DescribeOptions {
   readonly context?: SlicedRequest;
   readonly withLogEnd?: boolean;
+  /** The longest time until the next retention check, for which a preview is computed. */
+  readonly checkMs?: number;
   readonly tieringOf?: (replica: Replica & LocatedAnswer) => TieringDraft;
 }
 
 export async function describeLogDirs(
   services: LogDirsSource,
   request: Pick<DescribeLogDirsRequest, "topics">,
-  { context, withLogEnd = false, tieringOf = () => null }: DescribeOptions = {},
+  { context, withLogEnd = false, checkMs = 0, tieringOf = () => null }: DescribeOptions = {},
 ): Promise<DirectoryAnswer[]> {
   const { partitions, logDirs, image, nodeId, clock } = services;
   const cordoned = image().brokers.get(nodeId)?.cordonedDirectories ?? [];
   const asked = await runSliced(clock, replicasOf(services, request), context);
   const limits = new Map(
     request.topics?.flatMap(({ topic, retention: one }) =>
-      one ? [[topic, { ms: Number(one.ms), bytes: Number(one.bytes) }]] : [],
+      one ? [[topic, { ms: Number(one.ms), bytes: Number(one.bytes), delayMs: checkMs }]] : [],
     ),
   );
   const outcomes: Awaited<ReturnType<typeof partitions.located>>[number][] = [];

@@ -1,7 +1,13 @@
 // Durations and sizes in flags and config values. A plain number keeps Kafka's unit.
 
 import { reason } from "@odradek/base";
-import { type Dimension, parseQuantity, UNIT_NAMES, withoutUnit } from "@odradek/base/texts/units";
+import {
+  type Dimension,
+  isUnlimited,
+  parseQuantity,
+  UNIT_NAMES,
+  withoutUnit,
+} from "@odradek/base/texts/units";
 import { InvalidArgumentError } from "commander";
 import { Failure } from "../failure.ts";
 import { gatherProperty, integer } from "./values.ts";
@@ -43,7 +49,8 @@ export const byteCount = withUnits("bytes", integer);
  */
 export function configValue(key: string, text: string): string {
   try {
-    return /^\s*-?\d.*[a-z]\s*$/i.test(text) ? withoutUnit(key, text) : text;
+    const hasUnit = /^\s*-?\d.*[a-z]\s*$/i.test(text);
+    return hasUnit || isUnlimited(key, text) ? withoutUnit(key, text) : text;
   } catch (cause) {
     throw new Failure(reason(cause), { cause });
   }

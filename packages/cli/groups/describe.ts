@@ -1,6 +1,8 @@
 // groups --describe: how far groups have read, who is in them, or how they are.
 
-import { type DescribedGroup, unwrap } from "@odradek/client";
+import { BrokerRefused, type DescribedGroup, unwrap } from "@odradek/client";
+import { COMMANDS, quoted } from "@odradek/operations/commands";
+import { kindOf } from "@odradek/operations/groups/kinds";
 import type { Terminal } from "../terminal.ts";
 import { describeMembers, membersJson } from "./describe_members.ts";
 import { describeOffsets, offsetsJson } from "./describe_offsets.ts";
@@ -11,6 +13,10 @@ import { sortedGroups } from "./list.ts";
 export async function describeGroups(context: GroupsContext): Promise<void> {
   const { admin, flags, terminal } = context;
   const described = await admin.describeGroups(await groupIds(context));
+  const missing = [...described].flatMap(([id, outcome]) =>
+    outcome instanceof BrokerRefused && outcome.error === "GROUP_ID_NOT_FOUND" ? id : []
+  );
+  if (missing.length > 0) await suggestCommands(context, missing);
   const groups = [...described.values()].map((outcome) => unwrap(outcome));
   if (flags.json === true) {
     const json = flags.members === true
@@ -24,6 +30,18 @@ export async function describeGroups(context: GroupsContext): Promise<void> {
   if (flags.members === true) describeMembers(context, groups);
   else if (flags.state === true) describeStates(context, groups);
   else await describeOffsets(context, groups);
+}
+
+/** Names the commands for those of the groups that have another type. */
+async function suggestCommands({ admin, terminal }: GroupsContext, ids: string[]): Promise<void> {
+  // A failed listing must not replace the error of the group itself.
+  for (const group of await admin.listGroups().catch(() => [])) {
+    const [id, kind] = [group.groupId, kindOf(group)];
+    if (kind === "consumer" || !ids.includes(id)) continue;
+    const jobs = kind === "share" ? `, or ${quoted(COMMANDS.describeQueue(id))} for its jobs` : "";
+    const command = quoted([`${kind}-groups`, "describe", id]);
+    terminal.remark(`Group ${id} is a ${kind} group: use ${command}${jobs}`);
+  }
 }
 
 /** In order. */

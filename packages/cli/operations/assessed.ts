@@ -17,7 +17,7 @@ export const ALLOW_LOCKOUT = [
 
 export const ALLOW_DATA_LOSS = [
   "--allow-data-loss",
-  "proceed even if a reset config expires records, or an unprotected internal topic breaks",
+  "proceed even if a reset expires records, or a queue or an unprotected internal topic breaks",
 ] as const;
 
 interface AssessedContext {

@@ -4,6 +4,8 @@
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
 import { topicDefinition } from "../configs/catalogue.ts";
 import { parseConfig } from "../configs/parse.ts";
+import type { ResolvedConfig } from "../configs/resolved_config.ts";
+import { inheritedOfTopic } from "../configs/topic_config.ts";
 
 /** One aspect of a change of a topic. `before` is absent if the topic is being created. */
 export type TopicChange =
@@ -48,7 +50,7 @@ const SIZE_LIMITS = [
   "internal.segment.bytes",
 ];
 /** Just below the default of every Kafka release. */
-const SIZE_LIMIT_MIN = 1_000_000;
+export const SIZE_LIMIT_MIN = 1_000_000;
 const APPLICATION_FEATURES = [
   "confluent.key.schema.validation",
   "confluent.value.schema.validation",
@@ -62,6 +64,30 @@ export function stateTopic(name: string): StateTopic | undefined {
 /** Whether this is an internal topic or the schema registry's. */
 export function isStateTopic(name: string): boolean {
   return STATE_TOPICS.has(name);
+}
+
+/**
+ * The value that a topic uses instead of `inherited`, the broker's. No broker config may block the
+ * writes of a state topic, or delete its records by size. Kafka makes no such exception.
+ */
+export function safeInherited(topic: string, key: string, inherited: string | null): string | null {
+  const required = stateTopic(topic)?.requiredConfigs;
+  if (required === undefined || inherited === null) return inherited;
+  if (key === "retention.bytes") return required.get(key) ?? inherited;
+  return SIZE_LIMITS.includes(key) && Number(inherited) < SIZE_LIMIT_MIN
+    ? `${SIZE_LIMIT_MIN}`
+    : inherited;
+}
+
+/** The topic configs in which `safeInherited` differs from the broker's config. */
+export function safeDefaults(topic: string, config: ResolvedConfig): Map<string, string> {
+  const defaults = new Map<string, string>();
+  for (const key of isStateTopic(topic) ? ["retention.bytes", ...SIZE_LIMITS] : []) {
+    const inherited = inheritedOfTopic(key, config);
+    const value = safeInherited(topic, key, inherited);
+    if (value !== null && value !== inherited) defaults.set(key, value);
+  }
+  return defaults;
 }
 
 /**

@@ -2,7 +2,11 @@
 // nothing, and reads only what the kinds of requests in the change require.
 
 import type { Acl, Cluster } from "@odradek/client";
-import { isStateTopic, stateTopicProblem } from "@odradek/metadata/guards/state_topics";
+import {
+  isStateTopic,
+  safeInherited,
+  stateTopicProblem,
+} from "@odradek/metadata/guards/state_topics";
 import { aclCodes } from "@odradek/client/admin/security/acls";
 import { topicsOf } from "../texts.ts";
 import { assessAclChange } from "./access_changes.ts";
@@ -19,6 +23,7 @@ import {
   connectionLockouts,
   securityChanges,
   tinyQuotas,
+  tinySizeLimits,
   wideDenials,
 } from "./mistakes/limits.ts";
 import { checkNewNames, unknownNames } from "./mistakes/names.ts";
@@ -52,6 +57,7 @@ export async function assessChange(
     ...wideDenials(change.createAcl ?? []),
     ...tinyQuotas(change.alterQuota ?? []),
     ...connectionLockouts(alterConfig),
+    ...tinySizeLimits(alterConfig),
   );
   if (isInteractive && missingPermissions.length === 0)
     await assessTyped(cluster, change, findings);
@@ -184,7 +190,7 @@ async function assessTyped(
 
 async function stateTopicProblems(
   cluster: Cluster,
-  { deleteTopic = [], addPartitions = [], deleteRecords = [] }: ProposedChange,
+  { deleteTopic = [], addPartitions = [], deleteRecords = [], alterConfig = [] }: ProposedChange,
   transitions: readonly TopicTransition[],
 ): Promise<string[]> {
   const problems = deleteTopic.map((name) => stateTopicProblem(name, { kind: "delete" }));
@@ -199,7 +205,15 @@ async function stateTopicProblems(
   }
   for (const { topic, configs } of transitions) {
     for (const [key, values] of configs) {
-      problems.push(stateTopicProblem(topic, { kind: "config", key, ...values }));
+      const problem = stateTopicProblem(topic, { kind: "config", key, ...values });
+      if (problem === undefined) continue;
+      const own = alterConfig.filter(({ type, name }) => type === "topic" && name === topic);
+      const isInherited = own.every(({ set = {} }) => !(key in set));
+      const isIgnored = isInherited && safeInherited(topic, key, values.after) !== values.after;
+      if (isIgnored && (await hasGuards(cluster))) continue;
+      const remedy = `. First set ${key}=${values.before} on the topic`;
+      const isByBroker = isInherited && own.every(({ unset = [] }) => !unset.includes(key));
+      problems.push(isByBroker ? problem + remedy : problem);
     }
   }
   return [...new Set(problems)].filter((problem) => problem !== undefined);

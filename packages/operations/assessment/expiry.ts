@@ -1,8 +1,9 @@
 // Finds the records that a shorter retention, another cleanup policy or a deletion would remove.
 
 import type { Cluster } from "@odradek/client";
+import { queueOfTopic } from "@odradek/protocol/queues/names";
 import { counted, durationText } from "../texts.ts";
-import type { ChangeFindings } from "./change.ts";
+import type { ChangeFindings, Consequence } from "./change.ts";
 import { countRecords, type ExpiryLimits, type RecordCount } from "./record_counts.ts";
 import { type Tightening, type TopicTransition, tighteningOf } from "./tightening.ts";
 
@@ -17,10 +18,14 @@ export async function assessExpiry(
     const [strictest] = all.sort((a, b) => a.ms - b.ms || a.bytes - b.bytes);
     if (strictest !== undefined) tightened.set(topic, strictest);
   }
-  const counts = await countRecords(cluster, tightened);
+  const counts = await countRecords(cluster, tightened, "next-check");
   const names: string[] = [];
   for (const [topic, limits] of tightened) {
     const count = counts.get(topic);
+    if (queueOfTopic(topic) !== undefined) {
+      findings.consequences.push(jobLoss(topic, limits, count));
+      continue;
+    }
     const { total = 0, expired = 0, isComplete = false, lacksSizes } = count ?? {};
     const report = (message: string): void => {
       findings.consequences.push({ kind: "data-loss", needsOverride: limits.isReset, message });
@@ -44,13 +49,26 @@ export async function assessExpiry(
   findings.unknown.push({ subject: "topics", cause: "response", names, message });
 }
 
+/** A job waits for up to a year, so no limit is safe, whatever the topic holds now. */
+function jobLoss(topic: string, limits: Tightening, count: RecordCount | undefined): Consequence {
+  const { total = 0, isComplete = false } = count ?? {};
+  const causes = [limitsText(limits), limits.startsCompaction ? "compaction" : ""].filter(Boolean);
+  const jobs = total === 1 ? "1 job" : `${total} jobs`;
+  const current = total === 0 ? "none" : `up to ${jobs}`;
+  const message =
+    `Topic ${topic} holds the delayed jobs and retries of queue ${queueOfTopic(topic)} ` +
+    `(${isComplete ? current : "an unknown number"} now). With ${causes.join(" and ")}, jobs ` +
+    "can be deleted before they run, and the queue's workers no longer start";
+  return { kind: "data-loss", needsOverride: true, message };
+}
+
 /** A record that is older than `cutoffMs` exceeds the time limit. */
 function expiryText({ expired, segments }: RecordCount, records: string, cutoffMs: number): string {
   const rule = "Retention deletes only whole segments";
   if (segments === undefined) return `up to about ${expired} of ${records} expire. ${rule}`;
   const { deleted, checkIntervalMs, keptTimestamp } = segments;
-  const check = `at the next retention check, within ${exactDuration(checkIntervalMs)}`;
-  const first = `${deleted === 0 ? "none" : `about ${deleted}`} of ${records} expire ${check}`;
+  const check = `by the next retention check, within ${exactDuration(checkIntervalMs)}`;
+  const first = `${deleted === 0 ? "none" : `about ${deleted}`} of ${records} can expire ${check}`;
   if (expired === deleted) return first;
   const when =
     keptTimestamp < 0

@@ -17,7 +17,7 @@ export interface ExpiryLimits {
 
 /** What the leaders' own retention rule yields. It deletes whole segments. */
 export interface SegmentExpiry {
-  /** The records that the next check deletes. */
+  /** The records that the next check deletes, if it runs a whole interval from now. */
   readonly deleted: number;
   readonly checkIntervalMs: number;
   /** The newest timestamp in the first segment to expire of those that exceed the limit; or -1. */
@@ -38,12 +38,19 @@ export interface RecordCount {
 
 const NO_SEGMENTS: SegmentExpiry = { deleted: 0, checkIntervalMs: 0, keptTimestamp: -1 };
 
+/** Kafka's default, for a leader that does not report its own. */
+const CHECK_INTERVAL_MS = 300_000;
+
+/** When the age of records is measured. `segments` is only known for the next retention check. */
+export type CountTime = "now" | "next-check";
+
 type LimitedPartition = TopicPartition & ExpiryLimits;
 
 /** By topic. Topics that are hidden or do not exist are missing. */
 export async function countRecords(
   cluster: Cluster,
   limits: ReadonlyMap<string, ExpiryLimits>,
+  time: CountTime = "now",
 ): Promise<Map<string, RecordCount>> {
   const counts = new Map<string, RecordCount>();
   if (limits.size === 0) return counts;
@@ -68,7 +75,9 @@ export async function countRecords(
   });
   const reads = [...Map.groupBy(all, (one) => one.leader)].map(async ([leader, some]) => {
     const found =
-      leader === undefined ? [] : await ifAvailable(cluster, countAt(cluster, leader, some));
+      leader === undefined
+        ? []
+        : await ifAvailable(cluster, countAt(cluster, some, { leader, time }));
     for (const [i, { count }] of some.entries()) {
       count.total += found?.[i]?.total ?? 0;
       count.expired += found?.[i]?.expired ?? 0;
@@ -93,8 +102,8 @@ function sumOf(a?: SegmentExpiry, b?: SegmentExpiry): SegmentExpiry | undefined 
 
 async function countAt(
   cluster: Cluster,
-  leader: number,
   partitions: readonly LimitedPartition[],
+  { leader, time }: { readonly leader: number; readonly time: CountTime },
 ): Promise<(Omit<RecordCount, "isComplete"> | undefined)[]> {
   const offsetsAt = async (timeOf: (one: LimitedPartition) => number) => {
     const queries = partitions.map((one) => ({ ...one, timestamp: timeOf(one) }));
@@ -105,9 +114,14 @@ async function countAt(
   const nowMs = Math.floor(cluster.clock.now());
   const starts = await offsetsAt(() => OFFSET_TIMES.earliest);
   const ends = await offsetsAt(() => OFFSET_TIMES.latest);
-  const firstKept = await offsetsAt(({ ms }) => (ms < nowMs ? nowMs - ms : OFFSET_TIMES.earliest));
   const limited = partitions.filter(({ ms, bytes }) => Math.min(ms, bytes) < Infinity);
-  const logs = await ifAvailable(cluster, logsAt(cluster, leader, limited));
+  const logs =
+    time === "now" ? undefined : await ifAvailable(cluster, logsAt(cluster, leader, limited));
+  const firstKept = await offsetsAt((one) => {
+    const intervalMs = logs?.get(keyOf(one))?.preview?.checkIntervalMs ?? CHECK_INTERVAL_MS;
+    const atMs = time === "now" ? nowMs : nowMs + intervalMs;
+    return one.ms < atMs ? atMs - one.ms : OFFSET_TIMES.earliest;
+  });
   return partitions.map((one, i) => {
     const [start, end, kept] = [starts[i], ends[i], firstKept[i]];
     if (start === undefined || end === undefined || kept === undefined) return undefined;

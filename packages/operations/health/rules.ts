@@ -40,7 +40,12 @@ import { pods, resources } from "./rules/platforms/kubernetes.ts";
 import { isolatedBrokers, laggingVoters, noQuorum } from "./rules/quorum.ts";
 import { downBrokers, uncreatableTopics, unreachableBootstraps } from "./rules/reach.ts";
 import { singlePointsOfFailure } from "./rules/redundancy.ts";
-import { differentSettings, disabledCleanup, guardExemptions } from "./rules/settings.ts";
+import {
+  differentSettings,
+  disabledCleanup,
+  guardExemptions,
+  tinyMessageLimits,
+} from "./rules/settings.ts";
 import { hiddenTopics, unreadDetails, unreadGroups, unreadState } from "./rules/unchecked.ts";
 import { lostVoters } from "./rules/voters.ts";
 
@@ -354,6 +359,12 @@ export const HEALTH_RULES: readonly HealthRule[] = [
     scope: "state",
     summary: "A broker has `odradek.log.cleanup.enable=false`",
     check: disabledCleanup,
+  },
+  {
+    code: "tiny-message-limit",
+    scope: "state",
+    summary: "A broker's `message.max.bytes` or `max.decompressed.message.bytes` is below 100",
+    check: tinyMessageLimits,
   },
   {
     code: "guard-exemption",

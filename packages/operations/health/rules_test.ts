@@ -421,6 +421,15 @@ const CASES: readonly RuleCase[] = [
     /^broker 1: retention and compaction are off/,
   ],
   [
+    "tiny-message-limit",
+    {
+      brokerSettings: new Map([
+        ["1", [{ name: "message.max.bytes", value: "10", source: "file" }]],
+      ]),
+    },
+    /^broker 1: with message\.max\.bytes=10, in bytes, it rejects nearly all records/,
+  ],
+  [
     "guard-exemption",
     {
       brokerSettings: new Map([
@@ -433,7 +442,7 @@ const CASES: readonly RuleCase[] = [
     "config-drift",
     {
       brokerSettings: new Map(
-        [5, 5, 6].map((value, i) => [
+        [500, 500, 600].map((value, i) => [
           `${i + 1}`,
           [
             { name: "message.max.bytes", value: `${value}`, source: "file" },
@@ -447,7 +456,7 @@ const CASES: readonly RuleCase[] = [
         ]),
       ),
     },
-    /^message\.max\.bytes: it differs between brokers: 5 on 1, 2; 6 on 3/,
+    /^message\.max\.bytes: it differs between brokers: 500 on 1, 2; 600 on 3/,
   ],
   [
     "pod",

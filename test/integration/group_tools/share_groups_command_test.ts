@@ -140,6 +140,7 @@ test("errors name a share group that is used as a consumer group", async () => {
   ]) {
     assert.match(await b.run(command), /"q" is not a consumer group.*share-groups.*exit 1/s);
   }
+  assert.match(await b.run("groups describe q"), /share-groups describe q.*queues describe q/);
   assert.match(await b.run("consume --group q --topic in"), /join group "q".*another type/s);
   assert.is(await startOffsets(b), "in-0=0 in-1=0");
 });

@@ -80,7 +80,7 @@ test("retention deletes exactly the previewed records", async () => {
   const previewed = previews.map((text) => Number(/, about (\d+) of /.exec(text)?.[1] ?? 0));
   assert.equal(previewed, deleted, previews.join("\n"));
   const all = previews.join("\n");
-  assert.match(all, /about \d+ of .* at the next retention check, within 100 ms/);
+  assert.match(all, /about \d+ of .* by the next retention check, within 100 ms/);
   assert.match(all, /none of .* whole segments/);
   assert.match(all, /beyond the limit until the partition exceeds the limit/);
 });
@@ -107,6 +107,25 @@ test("the preview says when the records of a segment that stays will expire", as
     await producer.send({ topic: "t", partition: 1, timestamp, value: "" });
   }
   assert.match(await preview(10 * HOUR_MS), /about 3 records .* in (1 h|59 min|60 min)/);
+});
+
+test("the preview counts the records that reach the limit before the next check", async () => {
+  await using broker = await startBroker();
+  await using cluster = broker.connect();
+  (await cluster.admin.createTopics([{ name: "a", partitions: 1 }])).forEach(unwrap);
+  await using producer = cluster.producer();
+  const now = Date.now();
+  for (const seconds of [30, 30, 0]) {
+    await producer.send({ topic: "a", timestamp: now - seconds * 1000, value: "" });
+  }
+  const changesTo = (ms: number): ConfigChange[] => [
+    { type: "topic", name: "a", set: { "retention.ms": `${ms}` } },
+    { type: "broker", name: "", set: { "log.retention.ms": `${ms}` } },
+  ];
+  for (const change of [20_000, 60_000].flatMap(changesTo)) {
+    assert.match(await previewOf(cluster, change), /about 3 of 3 .* can expire by the next .*min$/);
+  }
+  for (const change of changesTo(HOUR_MS)) assert.is(await previewOf(cluster, change), "");
 });
 
 test.run();

@@ -5,6 +5,7 @@ import { isUtf8 } from "node:buffer";
 import type { ConsumerRecord } from "@odradek/client";
 import { HttpError } from "@odradek/http";
 import { checkPartition } from "@odradek/operations/groups/topics";
+import { isDenial } from "../failures.ts";
 import {
   int32,
   list,
@@ -129,7 +130,13 @@ async function send(draft: Draft, context: RouteContext) {
   const record = { topic, key: key.bytes, value: value.bytes, headers };
   context.signal.throwIfAborted();
   await using producer = context.cluster.producer({ deliveryTimeoutMs: 15_000 });
-  return await producer.send({ ...record, ...(partition !== undefined && { partition }) });
+  try {
+    return await producer.send({ ...record, ...(partition !== undefined && { partition }) });
+  } catch (error) {
+    // Brokers deny a producer id to a user who may write to no topic, with a cluster error.
+    if (!isDenial(error)) throw error;
+    throw new HttpError(403, `You lack the Write permission on topic ${topic}`);
+  }
 }
 
 const produceRecord = route({

@@ -1,10 +1,10 @@
 // A field for a duration or a size. It accepts units, and shows the number that will be sent.
 
-import { quantityOf } from "@odradek/base/texts/units";
+import { isRetention, quantityOf } from "@odradek/base/texts/units";
 import type { VNode } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { div } from "../lib/dom.ts";
-import { isRetention, withoutUnit, withUnit } from "../lib/units.ts";
+import { withoutUnit, withUnit } from "../lib/units.ts";
 import { segmented } from "./basics.ts";
 import { textField } from "./fields.ts";
 

@@ -8,16 +8,11 @@ const LIKELY = { ms: "d", bytes: "GiB" };
 
 /** The value of `key` without a unit. Throws if a duration or size is invalid. */
 export function withoutUnit(key: string, text: string): string {
-  if (isRetention(key) && /^\s*(unlimited|infinite|forever)\s*$/i.test(text)) return "-1";
   const quantity = units.quantityOf(key);
   const number = text.trim();
   if (quantity === undefined || !isAmbiguous(key, number)) return units.withoutUnit(key, text);
   const examples = `${number} ${LIKELY[quantity]} or ${number} ${SMALLEST[quantity]}`;
   throw new Error(`Invalid ${key} "${number}": add a unit, such as ${examples}`);
-}
-
-export function isRetention(key: string): boolean {
-  return /^(log\.)?retention\./.test(key);
 }
 
 /** A retention of 7 is meant as days or GiB, but would delete everything. */

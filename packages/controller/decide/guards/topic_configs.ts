@@ -10,7 +10,12 @@ import {
 } from "@odradek/metadata/configs/mod";
 import { checkTopicChanges, isExempt } from "@odradek/metadata/guards/check";
 import { topicPolicies } from "@odradek/metadata/guards/policies";
-import { isStateTopic, stateTopic, type TopicChange } from "@odradek/metadata/guards/state_topics";
+import {
+  isStateTopic,
+  safeInherited,
+  stateTopic,
+  type TopicChange,
+} from "@odradek/metadata/guards/state_topics";
 import type { Configs } from "../compatible_configs.ts";
 
 /** The configs that are set for a resource, before and after a request. */
@@ -27,7 +32,7 @@ interface NewTopic {
   readonly configs: Configs;
 }
 
-/** The required configs that a state topic can inherit. Brokers ignore log.retention.bytes here. */
+/** The required configs that a state topic can inherit. See `safeInherited` for the others. */
 const INHERITABLE_KEYS = ["cleanup.policy", "retention.ms"];
 
 /** Adds the configs that a new state topic requires, if the request omits them. */
@@ -104,9 +109,7 @@ export function resolveDefaults(
 }
 
 function inherited(topic: string, key: string, config: ResolvedConfig): string | null {
-  const required = stateTopic(topic)?.requiredConfigs.get(key);
-  const isFixed = required !== undefined && !INHERITABLE_KEYS.includes(key);
-  return isFixed ? required : inheritedOfTopic(key, config);
+  return safeInherited(topic, key, inheritedOfTopic(key, config));
 }
 
 function policyKeys(config: ResolvedConfig): ReadonlySet<string> {

@@ -10,10 +10,12 @@ import type {
 } from "@odradek/protocol/messages/describe_configs";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { ListingSources, Visibility } from "../../extensions/listing.ts";
+import { safeDefaults } from "../../guards/state_topics.ts";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "../../image.ts";
 import { problemOfTopicName } from "../../topic_names.ts";
 import { describeLoggers, LOGGER_RESOURCE, type Loggers } from "../altering/logger_settings.ts";
 import {
+  CONFIG_SOURCES,
   describeBroker,
   describeClientMetrics,
   describeCluster,
@@ -138,6 +140,20 @@ function guarded(type: number): ["Topic" | "Group" | "Cluster", ErrorName] {
   }
 }
 
+/** Replaces the broker's values that a state topic does not inherit. */
+function withSafeDefaults(
+  entries: readonly DescribedConfig[],
+  defaults: ReadonlyMap<string, string>,
+): DescribedConfig[] {
+  return entries.map((entry) => {
+    const { name } = entry;
+    const value = defaults.get(name);
+    if (value === undefined || entry.source === CONFIG_SOURCES.topic) return entry;
+    const source = CONFIG_SOURCES.default;
+    return { ...entry, value, source, synonyms: [{ name, value, source }] };
+  });
+}
+
 function describe(
   { image, config, nodeId, loggers, isVisible, rejections }: DescribingNode,
   { resourceType, resourceName: name, configurationKeys }: Asked,
@@ -148,7 +164,10 @@ function describe(
       checkTopic(image, name);
       // Monitoring tools request one key of thousands of topics.
       return [
-        ...describeTopic(overrides, config, isWanted(configurationKeys)),
+        ...withSafeDefaults(
+          describeTopic(overrides, config, isWanted(configurationKeys)),
+          safeDefaults(name, config),
+        ),
         ...describeCopySource(overrides, configurationKeys),
         ...describeRole(image, name, configurationKeys),
       ];

@@ -90,6 +90,28 @@ export function connectionLockouts(changes: readonly ConfigChange[]): Consequenc
   });
 }
 
+const SIZE_LIMITS = ["message.max.bytes", "max.decompressed.message.bytes"];
+/** A batch with one empty record has 68 bytes. */
+const SIZE_LIMIT_MIN = 100;
+
+/** Whether this broker config makes a broker reject nearly all records. */
+export function isTinySizeLimit(key: string, value: string): boolean {
+  const isLimit = SIZE_LIMITS.includes(key) && /^\s*\+?\d+\s*$/.test(value);
+  return isLimit && Number(value) < SIZE_LIMIT_MIN;
+}
+
+export function tinySizeLimits(changes: readonly ConfigChange[]): Consequence[] {
+  return changes.flatMap(({ type, name, set = {} }) =>
+    Object.entries(set).flatMap(([key, value]) => {
+      if (type !== "broker" || !isTinySizeLimit(key, value)) return [];
+      const message =
+        `${key}=${value} is in bytes, so ${name === "" ? "every broker" : `broker ${name}`} ` +
+        "rejects nearly all records of the topics that have no limit of their own";
+      return lockout(message, true);
+    }),
+  );
+}
+
 const ACCESS_KEYS = /^(listeners|listener\.security\..*|principal\.builder\..*|(ssl|sasl)\..*)$/;
 
 /** Whether the new value is right depends on the clients, so this is only for a confirmation. */

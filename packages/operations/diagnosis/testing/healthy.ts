@@ -79,7 +79,7 @@ export const HEALTHY: ReportFacts = {
       `${id}`,
       [
         { name: "node.id", value: `${id}`, source: "file" },
-        { name: "message.max.bytes", value: "5", source: "file" },
+        { name: "message.max.bytes", value: "500", source: "file" },
       ],
     ]),
   ),

@@ -1,7 +1,8 @@
-// Broker configs that differ between brokers, or that disable a guard.
+// Broker configs that differ between brokers, disable a guard, or block producers.
 
 import { brokerDefinition } from "@odradek/metadata/configs/catalogue";
 import { EXEMPT_KEY } from "@odradek/metadata/guards/check";
+import { isTinySizeLimit } from "../../assessment/mistakes/limits.ts";
 import { COMMANDS, quoted } from "../../commands.ts";
 import type { ToldSetting } from "../../diagnosis/facts/facts.ts";
 import type { FindingFields } from "../finding.ts";
@@ -82,6 +83,23 @@ export const guardExemptions: Rule = ({ brokerSettings }) => {
     files: nodes.map(({ node }) => `config/broker-${node}.json`),
   }));
 };
+
+export const tinyMessageLimits: Rule = ({ brokerSettings }) =>
+  [...brokerSettings].flatMap(([node, settings]) =>
+    settings
+      .filter(({ name, value }) => isTinySizeLimit(name, value ?? ""))
+      .map(({ name, value, source }) => ({
+        severity: "warning",
+        subject: `broker ${node}`,
+        message: `with ${name}=${value}, in bytes, it rejects nearly all records`,
+        sinceMs: null,
+        remedy:
+          source === "broker"
+            ? `run ${quoted(COMMANDS.deleteBrokerConfig(node, name))}`
+            : `raise it, for example with ${quoted(COMMANDS.setClusterConfig(name, "1MiB"))}`,
+        files: [`config/broker-${node}.json`],
+      })),
+  );
 
 const CLEANUP_KEY = "odradek.log.cleanup.enable";
 

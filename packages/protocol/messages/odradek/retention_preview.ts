@@ -11,7 +11,7 @@ export const retentionLimits = struct({ ms: int64, bytes: int64 });
 
 /** In a partition of the response. */
 export const retentionPreview = struct({
-  /** The log start offset after a retention check with these limits. */
+  /** The log start offset after a check with these limits, one check interval from now. */
   startOffset: int64,
   /** The largest timestamp of the first segment that stays; -1 if it has no records. */
   keptTimestamp: int64,
