@@ -56,6 +56,7 @@ export type SessionView =
     };
 
 interface ParsedCall {
+  readonly printed: PrintedCommands;
   readonly call: string;
   readonly input: unknown;
   readonly request: HttpRequest;
@@ -253,22 +254,23 @@ class ConsoleApp implements HttpApp {
       throw new HttpError(403, "This console is read-only (odradek.console.read.only)");
     }
     const input = route.input.parse(await request.json(BODY_BYTES_MAX), "");
-    const run = () => this.#run(route, { call, input, request, signIn });
+    const printed = new PrintedCommands(this.#context.access, this.#options, signIn.identity);
+    const run = () => this.#run(route, { call, input, request, signIn, printed });
     const key =
       route.change && (route.idempotencyKey?.(input) ?? request.header("idempotency-key"));
-    if (key === undefined) return await run();
+    if (key === undefined) return printed.inResponse(await run());
     // A load balancer may send a repeat to another node, which knows as little as after a restart.
     const own = `${this.#context.nodeId}`;
     const isOwn = (request.header("odradek-attempt-node") ?? own) === own;
     const ageMs = isOwn ? Number(request.header("odradek-attempt-age-ms") ?? 0) : Infinity;
     const { signal } = request;
-    return await this.#runOnce.run(
-      { user: signIn.user, key, content: [call, input], ageMs, signal },
-      run,
-    );
+    const change = { user: signIn.user, key, content: [call, input], ageMs, signal };
+    // A repeated confirmation gets the current status of its task, so the copy is made last.
+    return printed.inResponse((await this.#runOnce.run(change, run)) as object);
   }
 
-  async #run(route: ApiRoute<unknown, unknown>, { call, input, request, signIn }: ParsedCall) {
+  async #run(route: ApiRoute<unknown, unknown>, parsed: ParsedCall) {
+    const { call, input, request, signIn, printed } = parsed;
     const options = this.#options;
     using borrowed = this.#sessions.borrow(signIn);
     const { session, readings, groupReadings } = borrowed;
@@ -277,13 +279,12 @@ class ConsoleApp implements HttpApp {
     const { nodeId, logger, clock } = this.#context;
     const { tasks } = this.#sessions;
     const context = { session, cluster, readings, groupReadings, tasks, options, nodeId, signal };
-    const printed = new PrintedCommands(this.#context.access, options, session.identity);
     let output: unknown;
     let failure: unknown;
     try {
       const max = route.concurrencyMax ?? Infinity;
       output = await this.#limited(route, max, () => route.run(input, context));
-      return printed.inResponse(output ?? {});
+      return output ?? {};
     } catch (error) {
       const grants = () => printed.grants(route.needs?.(input) ?? []);
       failure = await explainedErrorOf(error, grants, readings);

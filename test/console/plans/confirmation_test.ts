@@ -71,7 +71,7 @@ async function expectOneRun(plan: PlanPreview, row: PlanRow<unknown>): Promise<v
     [id, id],
   );
   const task = await api.execute(plan);
-  assert.equal([task?.state, task?.message, (await confirm()).id], ["done", "Done", id]);
+  assert.equal([task?.state, task?.message, (await confirm()).state], ["done", "Done", "done"]);
   assert.equal(await row.observe(bench), row.result);
   await until("the end is logged", () => endedTasks() > ended);
   assert.is(endedTasks(), ended + 1);

@@ -166,7 +166,8 @@ const search = route({
         .sort((a, b) => a.length - b.length)
         .slice(0, SUGGESTIONS);
     const [topics, listing] = await Promise.all([
-      readings.topics.get(),
+      // The palette does not poll, so it would never find a topic that the cache lacks.
+      readings.topics.latest(),
       groupReadings.groups.within(500),
     ]);
     return {
