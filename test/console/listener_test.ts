@@ -117,8 +117,8 @@ test("a read-only console rejects every change before it reaches a broker", asyn
   try {
     const client = new ConsoleClient(`http://127.0.0.1:${served.address.port}`);
     const verbs = "list|describe|explain|plan\\w*|browse|tail|get|export";
-    const views = "partitions|replicas|offsets|retention|instances|metrics|queue|operations|ofTopic";
-    const isRead = new RegExp(`\\.(${verbs}|${views})$|^overview`);
+    const views = "partitions|replicas|offsets|retention|instances|metrics|queue|operations";
+    const isRead = new RegExp(`\\.(${verbs}|${views}|ofTopic)$|^overview`);
     for (const [name, route] of Object.entries(ROUTES)) {
       assert.is(route.change === undefined, isRead.test(name), `${name} is marked correctly`);
       if (route.change) assert.match((await client.post(name, {})).body.toString(), "is read-only");
