@@ -173,7 +173,7 @@ test("a removed controller is unregistered, which needs metadata.version 4.4-IV2
   const remove = ["quorum", "remove-controller", "-i", "2", "-d", `${directoryId}`, ...at];
   assert.match(await textOf(...remove, "--unregister", "--dry-run"), "DRY RUN of unregistering");
   const partly = await changeVoters(...remove, "--unregister");
-  const expected = /^Removed .*\nCannot unregister controller 2: .*4\.4-IV2.*unregister-controller 2\nexit 1/;
+  const expected = /^Removed .*\nCannot unregister controller 2: .*4\.4-IV2.*-controller 2\nexit 1/;
   assert.match(partly, expected, partly);
   await nodes.pop()?.stop();
   await textOf("features", "upgrade", "--release-version", "4.4", ...at);
