@@ -39,7 +39,10 @@ async function runSuite(path: string): Promise<void> {
 }
 
 // The runner's timeout. Unlike SIGKILL, it lets the harness kill the nodes of a hanging suite.
-process.on("SIGUSR2", () => process.exit(1));
+process.on("SIGUSR2", () => {
+  console.error(`Still active: ${process.getActiveResourcesInfo().join(", ")}`);
+  process.exit(1);
+});
 
 process.on("message", (path: string) => {
   if (path !== NO_MORE) return void runSuite(path);

@@ -63,7 +63,7 @@ export class Site extends AsyncDisposableStack {
       clientId,
       onWarning: () => undefined,
     });
-    return this.adopt(cluster, () => void cluster.close());
+    return this.adopt(cluster, () => cluster.destroy());
   }
 
   /** Repeats an action, which may fail, until the site closes. */
