@@ -296,7 +296,7 @@ test("doctor warns of an exemption from the guards", async () => {
   await expectOutput("admin", `${alter} --add-config odradek.guards.exempt=old`, [false, /^/]);
   await expectOutput("admin", "doctor", [false, /guards: warning: .* old\n.*--delete-config/]);
   await expectOutput("admin", `${alter} --delete-config odradek.guards.exempt`, [false, /^/]);
-  await expectOutput("admin", "doctor", [false, /partitions: ok\n$/]);
+  await expectOutput("admin", "doctor", [false, /^(?!.*guards: ).*\npartitions: /s]);
 });
 
 test("a broker name that is not an id is not mistaken for an outage", async () => {
